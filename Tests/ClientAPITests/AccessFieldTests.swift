@@ -66,7 +66,7 @@ import Wire
             "command environment directory terminal input rows columns detached attaches tool_arguments "
             + "| task user task_id actor caller tool",
         "GetLastOutput": "| task task_id actor",
-        "LogsStart": "follow tail since | reference is_of_stack known task_id actor",
+        "LogsStart": "follow tail since | reference is_of_stack known task_id actor is_masked",
         "GetUsage": "asks_tag asks_mounts | task task_id actor tag image_digest",
         "LogsPosition": "next time | task_id", "Actor": "| kind uid gid host name user_id key_id",
     ]

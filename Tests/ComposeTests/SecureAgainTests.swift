@@ -73,7 +73,9 @@ struct SecureAgainTests {
     }
 
     @Test func `a renamed service keeps a password that has left the variable file`() throws {
-        func file(_ name: String) -> String { "services: {\(name): {image: \(name), environment: {API_TOKEN: $TOKEN}}}" }
+        func file(_ name: String) -> String {
+            "services: {\(name): {image: \(name), environment: {API_TOKEN: $TOKEN}}}"
+        }
         var project = Project()
         try project.secure(file("app"), dotEnv: "TOKEN=abcdef123456")
         let template = try #require(project.variable("API_TOKEN", of: "app"))

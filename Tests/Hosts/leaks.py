@@ -152,6 +152,37 @@ def expect_unchanged_logs(cluster, stack, *signs):
     expect(not value_problems(cluster), "no value is reported in a log", value_problems(cluster))
 
 
+def leaks_podman():
+    """Podman's pieces of a line are searched and masked as one, and a certificate is no part of its key"""
+    need("podman", "openssl")
+    canaries = Canaries()
+    programs = {
+        "crash": "cat $V; exit 1",
+        "slow": "echo start; head -c 14 $V; sleep 3; tail -c +15 $V; echo; sleep 1d",
+        "long": "echo one; echo two; head -c 8190 /dev/zero | tr '\\0' x | cat - $V >/tmp/l; cat /tmp/l; echo; sleep 1d",
+        "public": "cat /run/secrets/*.crt; sleep 1d",
+    }
+    with booted(m1="podman") as cluster:
+        cluster.must("m1", f"printf {canaries.new()} | conclave secret create pw -")
+        files = ""
+        for name, kind in [("rsa", "rsa:2048"), ("ec", "ec -pkeyopt ec_paramgen_curve:P-256")]:
+            cluster.must("m1", f"openssl req -x509 -newkey {kind} -nodes -subj /CN=a -keyout key -out crt")
+            cluster.must("m1", f"for part in key crt; do conclave secret create {name}.$part $part; done")
+            files += f" --secret {name}.key --secret {name}.crt"
+        for name, program in programs.items():
+            options = f"--name shop_{name} --label conclave.stack.namespace=shop --restart-condition none --init"
+            options += f" --secret pw --env V=/run/secrets/pw{files}"
+            cluster.must("m1", f"conclave service create -d {options} centos sh -c {shlex.quote(program)}")
+        cluster.await_problem("value-in-log", "pw: v1 (?=.*shop_crash)(?=.*shop_slow)(?=.*shop_long)")
+        expect(len(value_problems(cluster)) == 1, "no key is reported", value_problems(cluster))
+        reader = Person.invited(cluster, "lou", "--role view --stack shop --logs")
+        for tail, lines in [(1, "x***"), (2, "two\nx***"), (100, "one\ntwo\nx***")]:
+            read = reader.must(f"conclave service logs --raw --tail {tail} shop_long | tr -s x")
+            expect(read == lines, f"with --tail {tail}, the long line is whole and masked", read)
+        read = reader.must("conclave service logs --raw shop_public")
+        expect(read.count("BEGIN CERTIFICATE") == 2 and "***" not in read, "certificates come through unchanged", read)
+
+
 NGINX = """daemon off; pid /tmp/nginx.pid; error_log stderr info; events {}
 http { access_log off;
     client_body_temp_path /tmp/a; fastcgi_temp_path /tmp/b; proxy_temp_path /tmp/c;

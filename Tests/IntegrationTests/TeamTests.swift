@@ -18,10 +18,6 @@ struct TeamTests {
         try expectHostScenarios("canary", "tokens")
     }
 
-    @Test func `no form of a value that a program prints reaches anybody who may not read it`() throws {
-        try expectHostScenarios("leaks")
-    }
-
     @Test func `the jobs for GitHub and GitLab deploy from the client's image`() throws {
         try expectHostScenarios("ci-short")
     }

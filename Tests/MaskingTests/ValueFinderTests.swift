@@ -45,13 +45,15 @@ private func masked(_ lines: [String], hiding texts: String..., isConfidential: 
         #expect(masked([#"one"two&three at db.example.internal"#], hiding: document) == ["*** at db.example.internal"])
     }
 
-    @Test func `a certificate is no value, and each line of a private key is one`() {
+    @Test func `a certificate is no value, and each private line of a key is one`() {
         let body = (0..<3).map { Data(repeating: UInt8(70 + $0), count: 48).base64EncodedString() }
         func block(_ label: String) -> [String] { ["-----BEGIN \(label)-----"] + body + ["-----END \(label)-----"] }
         let (certificate, key) = (block("CERTIFICATE"), block("EC PRIVATE KEY"))
         #expect(masked(certificate, hiding: certificate.joined(separator: "\n")) == certificate)
         #expect(masked(key.map { $0 + "\r" }, hiding: key.joined(separator: "\r\n")) == key.map { _ in "***\r" })
         #expect(masked(["12:00 " + body[1]], hiding: key.joined(separator: "\n")) == ["12:00 ***"])
+        // The key's end is its public half.
+        #expect(masked([body[2]], hiding: key.joined(separator: "\n")) == [body[2]])
     }
 
     @Test func `a text that resembles a value at every position is masked instead of searched`() {

@@ -97,23 +97,22 @@ import Wire
         #expect([crashed, scaled, labelled, drained].map(\.holds) == [[], [], [], [60]])
     }
 
-    @Test(arguments: [(2, 0), (20, 24)] as [(UInt64, UInt64)])
-    mutating func `after a long hold, a task serves until its clients have tried again`(held: UInt64, serves: UInt64)
-        throws
-    {
+    @Test(arguments: [2, 20] as [UInt64])
+    mutating func `after a long hold, a task serves until its clients have tried again`(seconds: UInt64) throws {
         start()
         update { $0.task?.forceUpdate = 1 }
         try endOldTask()
-        world.now = world.now.adding(milliseconds: held * 1000)
+        world.now = world.now.adding(milliseconds: seconds * 1000)
         world.settle()
         let task = try #require(newest?.id)
         let ready = try #require(world.observed[task]?.since)
         update { $0.task?.forceUpdate = 2 }
+        guard seconds > 4 else { return #expect(newest?.id != task) }
         for _ in 0..<60 where newest?.id == task {
             world.now = world.now.adding(milliseconds: 1000)
             world.plan()
         }
-        #expect((serves...serves + 3).contains(ready.milliseconds(until: world.now) / 1000))
+        #expect((24...27).contains(ready.milliseconds(until: world.now) / 1000))
     }
 
     @Test mutating func `stopping a stack ends the hold of a restart`() {

@@ -1,9 +1,9 @@
 import Model
-import Store
 import Testing
 import Wire
 
 @testable import Planning
+@testable import Store
 
 /// A stack's driver, when the stack is stopped or rolled back.
 struct StackDriverTests {

@@ -61,6 +61,7 @@ import Wire
 
     @Test func `a value in two chunks is masked, however long the second takes`() throws {
         let (asker, leg) = try follow(as: Permit(.view, on: "shop", logs: true))
+        #expect(bench.logsStart(on: leg)?.isMasked == true)
         let filler = String(repeating: "x", count: LogLine.longestBytes - 7)
         send(filler + "correct", on: leg)
         send("meanwhile", isError: true, on: leg)

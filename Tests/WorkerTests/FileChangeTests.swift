@@ -222,7 +222,9 @@ private struct RunningTask {
             let value = SecretBox(SecretBytes(copying: Bytes(utf8: "pass/\(version)")))
             try held.templates.fillAll(of: held.task.spec, [], contents: [RunningTask.a: .secret(value)])
             let forms = held.templates.quotableForms.map { unsafe $0.borrow { unsafe Array($0) } }
-            #expect(forms.contains(Array("pass%2F1".utf8)) == (version <= 5) && (held.quotableValues != nil) == (version <= 5))
+            #expect(
+                forms.contains(Array("pass%2F1".utf8)) == (version <= 5)
+                    && (held.quotableValues != nil) == (version <= 5))
         }
     }
 

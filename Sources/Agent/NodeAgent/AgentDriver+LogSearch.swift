@@ -33,8 +33,8 @@ extension AgentDriver {
         logSearches.timers.removeValue(forKey: id)?.cancel()
         guard let search = logSearches.byTask.removeValue(forKey: id), let held = agent.task(id), !held.isStopping
         else { return }
-        searchLog(of: held, LogSearch.lastLines, atMost: LogSearch.budgetBytes) { [weak self] found, _, _ in
-            self?.reportLogged(search.found + found, by: id)
+        searchLog(of: held, LogSearch.lastLines, atMost: LogSearch.budgetBytes, after: .zero) { [weak self] look in
+            self?.reportLogged(search.found + look.found, by: id)
         }
     }
 
@@ -57,10 +57,10 @@ extension AgentDriver {
                 continue
             }
             logSearches.isReading = true
-            let start = environment.time.wallClock
-            searchLog(of: held, search.query, atMost: search.bytesLeft) { [weak self] found, bytes, isComplete in
+            searchLog(of: held, search.query, atMost: search.bytesLeft, after: search.countedUntil) {
+                [weak self] look in
                 guard let self else { return }
-                logSearches.byTask[id]?.recordLook(finding: found, in: bytes, begunAt: isComplete ? start : nil)
+                logSearches.byTask[id]?.recordLook(look)
                 finishLook(at: id)
                 environment.time.atEndOfTurn { [weak self] in
                     self?.logSearches.isReading = false
@@ -80,28 +80,32 @@ extension AgentDriver {
         if !values.isEmpty { stepAgent(.runner(id, .logged(values))) }
     }
 
+    /// - Parameter counted: earlier lines don't count against `limit`.
     private func searchLog(
-        of held: HeldTask, _ query: LogQuery, atMost limit: Int,
-        done: @escaping ([LoggedValue], _ bytes: Int, _ isComplete: Bool) -> Void
+        of held: HeldTask, _ query: LogQuery, atMost limit: Int, after counted: Timestamp,
+        done: @escaping (LogSearch.Look) -> Void
     ) {
         let (id, values) = (held.task.id, held.values)
         var searched: SearchedValues?
         var finders = [ValueFinder(), ValueFinder()]
-        var origins: Set<SearchedValues.Origin> = []
-        var bytes = 0
+        var origins: [SearchedValues.Origin] = []
+        var look = LogSearch.Look()
         readLog(of: id, query) { lines in
-            // Most looks find no new output, and need no forms.
+            // A silent task needs no forms.
             guard !lines.isEmpty else { return true }
             let forms = searched ?? SearchedValues(values.map { SearchedValues.Value($0.value) })
             searched = forms
-            for line in lines { bytes += finders[line.stream].appendLine(line.data).count + 1 }
-            for stream in finders.indices {
-                origins.formUnion(finders[stream].newMatches(of: forms).compactMap(\.origin))
+            for line in lines {
+                finders[line.stream].appendLine(line.data)
+                if counted == .zero || line.time > counted { look.newBytes += line.data.count + 1 }
+                look.lastLine = max(look.lastLine, line.time)
             }
-            return bytes < limit
+            let found = finders.indices.flatMap { finders[$0].newMatches(of: forms) }.compactMap(\.origin)
+            for origin in found where !origins.contains(origin) { origins.append(origin) }
+            return look.newBytes < limit && finders[0].end + finders[1].end < 2 * LogSearch.budgetBytes
         } done: { failure in
-            let found = origins.sorted { ($0.value, $0.isWhole ? 1 : 0) < ($1.value, $1.isWhole ? 1 : 0) }.map {
-                origin in
+            look.isComplete = failure == nil
+            look.found = origins.map { origin in
                 var value = LoggedValue()
                 value.taskID = id
                 value.secretID = values[origin.value].secretID
@@ -109,7 +113,7 @@ extension AgentDriver {
                 value.isWhole = origin.isWhole
                 return value
             }
-            done(found, bytes, failure == nil)
+            done(look)
         }
     }
 }

@@ -5,6 +5,18 @@ import Model
 /// Programs print a value when they start, when they take a new one, and when they fail. So the node looks soon after a
 /// start or a swap, then less and less often, and at the end. It reads a bounded amount, whatever the task writes.
 package struct LogSearch {
+    /// The result of one reading.
+    package struct Look {
+        package var found: [LoggedValue] = []
+        /// Of the lines after `countedUntil`.
+        package var newBytes = 0
+        package var lastLine = Timestamp.zero
+        /// `false`: it has failed, and its output must be read again.
+        package var isComplete = false
+
+        package init() {}
+    }
+
     /// The output that is searched after a start or a new version.
     package static let budgetBytes = 1 << 20
     private static let pauses = Duration.seconds(1)...Duration.seconds(3600)
@@ -15,8 +27,10 @@ package struct LogSearch {
 
     /// The versions that the task's files show.
     private var versions: [SourceVersion]
-    /// Output from before this time has been searched.
+    /// Output from before this time has been searched. The last line is read again, since it may have been unfinished.
     private var since = Timestamp.zero
+    /// The time of the last line that has counted against the budget.
+    package private(set) var countedUntil = Timestamp.zero
     private var pause = Self.pauses.lowerBound
     package private(set) var bytesLeft = Self.budgetBytes
     package private(set) var found: [LoggedValue] = []
@@ -52,12 +66,12 @@ package struct LogSearch {
         return true
     }
 
-    /// - Parameter start: when the look began; `nil`: it was cut short, and its output must be read again.
-    package mutating func recordLook(finding values: [LoggedValue], in bytes: Int, begunAt start: Timestamp?) {
-        for value in values where !found.contains(value) { found.append(value) }
-        guard let start else { return }
-        since = Self.overlapping(start)
-        bytesLeft = max(0, bytesLeft - bytes)
+    package mutating func recordLook(_ look: Look) {
+        for value in look.found where !found.contains(value) { found.append(value) }
+        guard look.isComplete else { return }
+        bytesLeft = max(0, bytesLeft - look.newBytes)
+        countedUntil = max(countedUntil, look.lastLine)
+        since = max(since, Self.overlapping(look.lastLine))
     }
 
     /// The time until the next look; `nil`: there is nothing left to search, or to report again.

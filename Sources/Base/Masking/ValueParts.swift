@@ -30,14 +30,26 @@ struct ValueParts<Value: RandomAccessCollection<UInt8>> where Value.Index == Int
 
     /// The full lines of private keys. A logger may put its own prefix before each, and a reader may ask for only the last.
     var keyLines: [Range<Int>] {
-        var isInKey = false
-        return lines.filter { line in
+        var found: [Range<Int>] = []
+        var label: Range<Int>?
+        var body: [Range<Int>] = []
+        for line in lines {
             guard value[line].starts(with: "-----".utf8) else {
-                return isInKey && line.count >= 40 && !value[line].contains(UInt8(ascii: " "))
+                if label != nil, !value[line].contains(UInt8(ascii: " ")) { body.append(line) }
+                continue
             }
-            isInKey = value[line].starts(with: "-----BEGIN ".utf8) && contains("PRIVATE KEY", in: line)
-            return false
+            if let label { found += privateLines(among: body, below: label).filter { $0.count >= 40 } }
+            label = value[line].starts(with: "-----BEGIN ".utf8) && contains("PRIVATE KEY", in: line) ? line : nil
+            body = []
         }
+        return found
+    }
+
+    /// A key has its public half too, whose lines may recur in its certificate. That is the first quarter of an RSA key,
+    /// and the end of a key for an elliptic curve, which is much shorter.
+    private func privateLines(among body: [Range<Int>], below label: Range<Int>) -> ArraySlice<Range<Int>> {
+        if contains("OPENSSH", in: label) { return body[...] }
+        return body.count > 8 ? body.dropFirst(body.count / 4) : body.prefix((body.count + 1) / 2)
     }
 
     private var lines: [Range<Int>] {

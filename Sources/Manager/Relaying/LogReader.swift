@@ -1,3 +1,4 @@
+import Masking
 import Model
 import Store
 import Wire
@@ -53,6 +54,7 @@ struct LogReader {
         var inner = start
         (inner.reference, inner.isOfStack) = ("", false)
         inner.taskID = task
+        inner.isMasked = !hidden.values.isEmpty
         if !earlierTasks.contains(task) { inner.tail = nil }
         inner.known = positions[task].map { [$0] } ?? []
         return .logs(inner)

@@ -75,6 +75,8 @@ extension Relays {
 
     /// - Parameter leg: `nil`: no connection could be opened.
     mutating func readTask(_ task: TaskID, on leg: StreamAddress?, for asker: StreamAddress, _ view: some ManagerView) {
+        // A failure returns with the first chunk, and ends the stream then.
+        if let right = rights[asker] { try? readers[asker]?.hidden.refresh(for: right, view) }
         guard let leg, let opening = readers[asker]?.opening(for: task) else {
             let failure = Failure(.unavailable, "no connection to its node could be opened")
             reportTaskEnd(task, to: asker, failure, isLost: true)

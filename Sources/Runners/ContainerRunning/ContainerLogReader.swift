@@ -22,6 +22,10 @@ final class ContainerLogReader: LogReading {
     private var source: (any LogReading)?
     private var cursor: LogCursor
     private var isCounting: Bool
+    /// Whether the engine's own `tail` is yet to be checked; see `measureLog`.
+    private var mayMeasure = true
+    /// The next lines that lie before the last ones that were asked for.
+    private var linesToSkip = 0
     private let begun: Timestamp
     private var isPaused = false
     private var isStopped = false
@@ -109,7 +113,9 @@ final class ContainerLogReader: LogReading {
 
     private func readFromEngine(_ container: String, isLast: Bool) {
         guard let engine = runner.engine else { return engineStreamFailed(.unreachable(runner.unavailable ?? "")) }
-        let terminal = launch.spec.program?.terminal ?? false
+        if engine.isPodman, mayMeasure, let tail = query.tail, tail > 0 {
+            return measureLog(of: container, engine, tail: Int(clamping: tail))
+        }
         useSource(
             EngineLogs(engine, container, remainingQuery(follow: !isCounting && !isLast), terminal: terminal) {
                 [weak self] event in
@@ -117,6 +123,31 @@ final class ContainerLogReader: LogReading {
                 switch event {
                 case .lines(let lines): deliverLines(lines, missed: 0)
                 case .ended: isLast ? finishReading(.ended) : engineStreamEnded()
+                case .failed(let error): engineStreamFailed(error)
+                }
+            })
+    }
+
+    private var terminal: Bool { launch.spec.program?.terminal ?? false }
+
+    /// Podman's `tail` joins the pieces of a line to the line before, and loses those of the first. So the lines are counted
+    /// first, and it is not used for a short log. A mask needs whole lines, and for it a long log is read twice instead.
+    private func measureLog(of container: String, _ engine: Engine, tail: Int) {
+        var probe = LogQuery()
+        if query.isMasked { probe.since = query.since } else { probe.tail = UInt64(tail) + 1 }
+        var count = 0
+        useSource(
+            EngineLogs(engine, container, probe, terminal: terminal) { [weak self] event in
+                guard let self, !isStopped else { return }
+                switch event {
+                case .lines(let lines): count += lines.count
+                case .ended:
+                    mayMeasure = false
+                    if query.isMasked || count <= tail {
+                        query.tail = nil
+                        linesToSkip = max(0, count - tail)
+                    }
+                    chooseSource(after: .zero)
                 case .failed(let error): engineStreamFailed(error)
                 }
             })
@@ -164,7 +195,9 @@ final class ContainerLogReader: LogReading {
     }
 
     private func deliverLines(_ lines: [LogLine], missed: UInt64) {
-        let new = lines.filter { cursor.isNew($0) && (!isCounting || $0.time > begun) }
+        let unseen = lines.filter { cursor.isNew($0) && (!isCounting || $0.time > begun) }
+        let new = Array(unseen.dropFirst(linesToSkip))
+        linesToSkip -= unseen.count - new.count
         if !new.isEmpty || missed > 0 { events(.lines(new, missed: missed, next: cursor.next)) }
     }
 

@@ -93,7 +93,8 @@ package struct EarlierSecrets {
 
     /// A new service takes over the variables of one that the files no longer have, if it has the same image, or
     /// variables of the same names. Otherwise a password that has left `.env` would arrive empty.
-    private mutating func followRenames(in files: [StackReader.File], _ unused: StackReader, from specs: [ServiceSpec]) {
+    private mutating func followRenames(in files: [StackReader.File], _ unused: StackReader, from specs: [ServiceSpec])
+    {
         var reader = try? unused.renewed()
         let services = (try? reader?.merged(files, interpolates: false))?["services"]?.pairs ?? []
         let keyed = specs.map { (key: String($0.name.dropFirst(unused.context.stack.count + 1)), spec: $0) }

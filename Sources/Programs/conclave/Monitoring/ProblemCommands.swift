@@ -152,6 +152,7 @@ extension ProblemCommands {
                 ])
         }
         try listing.showListing(session)
+        if status.omittedProblems > 0 { session.printNote("\(status.omittedProblems) more problems have these codes") }
     }
 
     private static func showAcceptances(of status: ClusterStatus, _ session: Session) throws(Failure) {

@@ -103,7 +103,8 @@ struct SecureCopies {
         }
         for path in obsoletePaths(secured) {
             guard unsafe rename(path, path + ".previous") == 0 else { throw Self.unwritable(path) }
-            session.printNote("\(files.shortName(path)) is no longer needed, and is kept as \(files.shortName(path)).previous")
+            session.printNote(
+                "\(files.shortName(path)) is no longer needed, and is kept as \(files.shortName(path)).previous")
         }
         // A deploy warns of a copy that is older than its original.
         for file in outputs(of: secured) { _ = unsafe utimensat(AT_FDCWD, Self.path(for: file.name), nil, 0) }

@@ -57,7 +57,8 @@ struct StackSteering {
     /// Sends the order, and names the services that it changes.
     ///
     /// - Returns: the stack's services after the order, those of them that it has changed, and whether any was stopped.
-    private func steer(_ action: StackAction) throws(Failure) -> (all: [Service], changed: [Service], wasStopped: Bool) {
+    private func steer(_ action: StackAction) throws(Failure) -> (all: [Service], changed: [Service], wasStopped: Bool)
+    {
         let wereStopped = Set(try StackCommands.stackServices(stack, session).filter(\.isStopped).map(\.id))
         let reply = try session.askDaemon(.steerStack(SteerStack { ($0.stack, $0.action) = (stack, action) }))
         let services = try StackCommands.stackServices(stack, session).sorted { $0.name.precedesNaturally($1.name) }

@@ -9,6 +9,8 @@ package struct LogQuery: Hashable, Sendable {
     /// Resumes at a position that an earlier reader was given. `tail` and `since` are then ignored, unless the position
     /// came from another keeper of the task's output.
     package var position: UInt64?
+    /// The reader gets the lines masked, so none may lack its beginning.
+    package var isMasked = false
     package init() {}
 
     /// The query of a reader's request. A reader that has read the task before continues after its last line.
@@ -16,6 +18,7 @@ package struct LogQuery: Hashable, Sendable {
         follow = start.follow
         tail = start.tail
         since = start.since
+        isMasked = start.isMasked
         guard let known = start.known.first else { return }
         position = known.next
         if known.time > .zero {

@@ -22,6 +22,8 @@ public struct LogsStart: Message {
     public var isOfStack = false
     /// The user who asks; set by the manager that was asked. Level 11.
     public var actor: Actor?
+    /// The leader masks the output, so no line may lack its beginning; set by the leader. Level 13.
+    public var isMasked = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -36,6 +38,7 @@ public struct LogsStart: Message {
         try coder.messages(6, "known", &known)
         try coder.bool(7, "is_of_stack", &isOfStack)
         try coder.message(8, "actor", &actor)
+        try coder.bool(9, "is_masked", &isMasked)
         try coder.unknown(&unknown)
     }
 }
