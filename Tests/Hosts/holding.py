@@ -6,28 +6,40 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from shlex import quote
 
-from cluster import CURL, IMAGE, Cluster, booted, expect, within
+from cluster import CURL, IMAGE, Cluster, booted, expect, need, within
 from knocking import Knocks, knocking
 
-# What the stand-in's answers contain.
+# What the site's answers contain.
 GREETING = "site@"
 # curl's exit codes.
 REFUSED, TIMED_OUT = 7, 28
+# The clients of a hold return together. A server that forks for each, with a short queue, would itself lose some of them on
+# a busy machine. When it is stopped, nginx closes its port at once, and answers the requests that it has accepted.
+SITE = """
+serve() {
+    echo "daemon off; user app; pid /tmp/$1.pid; error_log stderr; events { worker_connections 1000; }
+        http { access_log off; client_body_temp_path /tmp/a; fastcgi_temp_path /tmp/b; proxy_temp_path /tmp/c;
+            scgi_temp_path /tmp/d; uwsgi_temp_path /tmp/e;
+            server { listen $1 backlog=4096; return 200 site@; } }" >/tmp/$1.conf
+    /usr/sbin/nginx -e stderr -c /tmp/$1.conf &
+    servers="$servers $!"
+}
+trap 'kill -QUIT $servers; wait $servers; exit 0' TERM
+sleep $DELAY; serve 80; sleep 1; serve 81
+until [ -e /tmp/crash ]; do sleep 0.1 & wait $!; done
+exit 1
+"""
 
 
 def create_site(cluster: Cluster, host: str, delay: float) -> None:
     """A program without a health check, which opens port 80 after `delay` seconds, and port 81 a second later."""
     is_container = cluster.hosts[host] != "none"
-    root = "" if is_container else "/mnt"
-    serve = f"busybox httpd -f -h {root}/www -p"
-    crash = "until [ -e /tmp/crash ]; do sleep 0.1; done; exit 1"
-    script = f"trap exit TERM; (sleep {delay}; {serve} 80 & sleep 1; {serve} 81) & {crash}"
-    program = (
-        "--entrypoint sh standin" if is_container else f"--mount type=bind,src={IMAGE},dst=/mnt,ro --process -- sh"
-    )
+    program = "--entrypoint sh nginx" if is_container else "--process -- sh"
+    # The image has no groups, and nginx needs one.
+    script = f"echo app:x:1000: >>/etc/group{SITE}" if is_container else SITE
     cluster.must(
         "m1",
-        f"conclave service create -q --name site --network net -p 80:80 -p 81:81 --env TASK=site@{host} "
+        f"conclave service create -q --name site --network net -p 80:80 -p 81:81 --env DELAY={delay} "
         f"--secret source=key,on-change=restart --update-monitor 100ms --constraint node.hostname=={host} "
         f"{program} -c {quote(script)}",
     )
@@ -81,7 +93,9 @@ def rotate(cluster: Cluster) -> None:
 
 @contextmanager
 def two_hosts(engine: str) -> Iterator[Cluster]:
+    need("nginx")
     with booted(m1=engine, w1="none") as cluster:
+        cluster.control("image", "nginx", IMAGE, "/usr/sbin/nginx")
         cluster.must("m1", "conclave network create --driver overlay net; echo 0 | conclave secret create key -")
         yield cluster
 
