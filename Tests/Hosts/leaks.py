@@ -160,6 +160,7 @@ def leaks_podman():
         "crash": "cat $V; exit 1",
         "slow": "echo start; head -c 14 $V; sleep 3; tail -c +15 $V; echo; sleep 1d",
         "long": "echo one; echo two; head -c 8190 /dev/zero | tr '\\0' x | cat - $V >/tmp/l; cat /tmp/l; echo; sleep 1d",
+        "cut": "head -c 16383 /dev/zero | tr '\\0' x | cat - $V; echo; sleep 1d",
         "public": "cat /run/secrets/*.crt; sleep 1d",
     }
     with booted(m1="podman") as cluster:
@@ -173,12 +174,14 @@ def leaks_podman():
             options = f"--name shop_{name} --label conclave.stack.namespace=shop --restart-condition none --init"
             options += f" --secret pw --env V=/run/secrets/pw{files}"
             cluster.must("m1", f"conclave service create -d {options} centos sh -c {shlex.quote(program)}")
-        cluster.await_problem("value-in-log", "pw: v1 (?=.*shop_crash)(?=.*shop_slow)(?=.*shop_long)")
+        cluster.await_problem("value-in-log", "pw: v1 (?=.*shop_crash)(?=.*shop_slow)(?=.*shop_long)(?=.*shop_cut)")
         expect(len(value_problems(cluster)) == 1, "no key is reported", value_problems(cluster))
         reader = Person.invited(cluster, "lou", "--role view --stack shop --logs")
         for tail, lines in [(1, "x***"), (2, "two\nx***"), (100, "one\ntwo\nx***")]:
             read = reader.must(f"conclave service logs --raw --tail {tail} shop_long | tr -s x")
             expect(read == lines, f"with --tail {tail}, the long line is whole and masked", read)
+        read = reader.must("conclave service logs --raw --tail 1 shop_cut | tr -s x")
+        expect(read.split() == ["x***", "***"], "a line's last piece comes with the pieces before it", read)
         read = reader.must("conclave service logs --raw shop_public")
         expect(read.count("BEGIN CERTIFICATE") == 2 and "***" not in read, "certificates come through unchanged", read)
 

@@ -53,10 +53,30 @@ extension AgentDriver {
     }
 
     private func startReading(_ open: OpenLogs) {
-        let (task, runner) = (open.start.taskID, runner(of: open.start.taskID))
-        open.reading = runner.logs(launches[task] ?? plan.endedLaunch(task), LogQuery(open.start)) {
-            [weak self] in self?.stepLogs(open, .output($0))
+        let asked = LogQuery(open.start)
+        guard let probe = WholeLines.probe(for: asked) else { return passOutput(to: open, WholeLines(for: asked)) }
+        var count = 0
+        askRunner(for: open, probe) { [weak self] event in
+            if case .lines(let lines, _, _) = event { return count += lines.count }
+            // If the probe has failed, the reading itself fails too, or waits for the engine.
+            self?.environment.time.atEndOfTurn { [weak self] in
+                guard let self, logs[open.stream] === open else { return }
+                open.reading?.stopReading()
+                passOutput(to: open, WholeLines(for: asked, counted: count))
+            }
         }
+    }
+
+    private func passOutput(to open: OpenLogs, _ lines: WholeLines) {
+        var lines = lines
+        askRunner(for: open, lines.query) { [weak self] event in
+            for event in lines.pass(event) { self?.stepLogs(open, .output(event)) }
+        }
+    }
+
+    private func askRunner(for open: OpenLogs, _ query: LogQuery, events: @escaping (LogEvent) -> Void) {
+        let (task, runner) = (open.start.taskID, runner(of: open.start.taskID))
+        open.reading = runner.logs(launches[task] ?? plan.endedLaunch(task), query, events: events)
         if open.reading == nil { stepLogs(open, .unsupported(runner: runner.name)) }
     }
 }
