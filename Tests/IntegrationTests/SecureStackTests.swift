@@ -12,7 +12,8 @@ struct SecureStackTests {
         let cluster: TestCluster
 
         init(_ name: String) throws {
-            cluster = try TestCluster(name)
+            // A folder below /tmp does not count as a service's data.
+            cluster = try TestCluster(name, below: "/var/tmp")
             try cluster.form(managers: ["m1"])
         }
 
@@ -136,6 +137,24 @@ struct SecureStackTests {
 
         // The start of a stopped stack is not the rollback that came before its stop.
         for verb in ["rollback", "stop", "restart"] { try project.must("stack \(verb) shop") }
+    }
+
+    @Test func `a renamed service does not start beside its earlier self`() throws {
+        let project = try Project("renamed")
+        defer { project.cluster.tearDown() }
+        func write(_ name: String) throws {
+            try project.write("services: {\(name): {\(Project.task), volumes: ['./rows:/mnt']}}", to: "compose.yml")
+        }
+        try write("db")
+        try project.must("stack deploy --wait shop")
+        try write("pg")
+        for flag in ["", "--prune", "--dry-run"] {
+            let refused = try project.ask("stack deploy \(flag) shop")
+            #expect(refused.code != 0 && refused.all.contains("conclave service scale shop_db=0"), "\(refused.all)")
+        }
+        #expect(try !project.must("service ls").contains("shop_pg"))
+        try project.must("service scale shop_db=0")
+        try project.must("stack deploy --prune --wait shop")
     }
 
     @Test(arguments: Effort.seeds(UInt64(1)...4))

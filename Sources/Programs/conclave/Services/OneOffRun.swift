@@ -45,7 +45,9 @@ struct OneOffRun {
         let service = try ServiceCommands.findService(session.parsed.arguments[0], session)
         var generator = SystemRandomNumberGenerator()
         var spec = try jobSpec(from: service, suffix: TaskID(random: &generator).short.prefix(6), session.parsed)
-        try refuseSecondWriter(beside: service, as: spec, session)
+        if !(service.spec?.task).isMeantToEnd, let writer = try SecondWriter(spec, beside: service, session) {
+            throw writer.refusal(try: "give another command, or scale the service to 0 first")
+        }
         warnOfUnnamedVolumes(of: service, session)
         try chooseStreams(of: &spec, session)
         try pinVersions(in: &spec, session)
@@ -120,22 +122,6 @@ struct OneOffRun {
             $0.replicated = ReplicatedMode { $0.replicas = 1 }
             $0.job = JobSpec { $0.isOneOff = true }
         }
-    }
-
-    private static func refuseSecondWriter(beside service: Service, as job: ServiceSpec, _ session: Session)
-        throws(Failure)
-    {
-        let (own, new) = (service.spec?.task?.program, job.task?.program)
-        guard service.kind == .service, service.hasOneReplica, !(service.spec?.task).isMeantToEnd,
-            own?.command == new?.command, own?.arguments == new?.arguments,
-            let place = own?.mounts.first(where: { !$0.readOnly && $0.place != nil })?.place,
-            let task = try TaskCommands.listTasks(ListTasks { $0.services = [service.id.description] }, session)
-                .compactMap(\.task).first(where: { $0.nodeID != .none && !$0.hasEnded })
-        else { return }
-        throw Failure(
-            .conflict, "this would start the program of service \(service.name) a second time",
-            why: "task \(task.name) writes to \(PlaceName(place.printable)), and two writers can destroy the data",
-            try: "give another command, or scale the service to 0 first")
     }
 
     /// A backup that is made this way would be empty.

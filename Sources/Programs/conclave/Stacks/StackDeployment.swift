@@ -94,6 +94,7 @@ struct StackDeployment {
     mutating func deployStack() throws(Failure) -> [RolloutID] {
         try folders.confirmSources(of: definition, over: before)
         try checkSources()
+        try refuseSecondWriters()
         try swarmNetworks().awaitRemoval()
         try keepExternalSecrets()
         let drivers = try StackDrivers(stack, definition, session)
@@ -105,6 +106,19 @@ struct StackDeployment {
         }
         changes?.removals.forEach(session.printWarning)
         return rollouts.filter { $0 != .none }
+    }
+
+    /// A renamed database would start beside its earlier self, which even `--prune` only begins to stop.
+    private func refuseSecondWriters() throws(Failure) {
+        let named = Set(definition.services.map(\.name) + definition.inactiveServices)
+        let held = before.servicesByName
+        for spec in definition.services where held[spec.name] == nil {
+            for left in before.services where !named.contains(left.name) {
+                guard let writer = try SecondWriter(spec, beside: left, session) else { continue }
+                throw writer.refusal(
+                    try: "if \(spec.name) replaces it: conclave service scale \(left.name)=0, then deploy with --prune")
+            }
+        }
     }
 
     private func swarmNetworks() throws(Failure) -> SwarmNetworks {
@@ -198,6 +212,7 @@ struct StackDeployment {
     mutating func previewStack() throws(Failure) -> Int32 {
         try folders.confirmSources(of: definition, over: before)
         try checkSources()
+        try refuseSecondWriters()
         try swarmNetworks().refuseAny()
         try uploadStack()
         changes?.removals.forEach(session.printWarning)
