@@ -45,7 +45,7 @@ struct FuzzTarget: Sendable {
             .conformance, .generator, .differential, .frames, .multiplexer, .acceptor, .dialler, .certificate, .roots,
             .token, .context, .webToken, .bindPath, .keyring,
             .record, .segment, .tail, .snapshot, .store, .commands, .greed, .backup, .compression, .json, .template,
-            .terminalLine, .loggedValue,
+            .terminalLine, .loggedValue, .flatDocument,
             .payload,
             .quantities, .values, .socketTables, .keyMaterial, .compose, .settings, .hosts, .audit, .processes,
             .consumerStates,

@@ -45,6 +45,19 @@ private func masked(_ lines: [String], hiding texts: String..., isConfidential: 
         #expect(masked([#"one"two&three at db.example.internal"#], hiding: document) == ["*** at db.example.internal"])
     }
 
+    @Test func `a document's members are masked as the variables that they become`() {
+        let document = #"""
+            {"API_TOKEN": 123456789012, "PASSWORD": "\u00e9\ud83d\ude00-and-more", "SLACK_URL": "https:\/\/hooks.test\/T0\/B0",
+             "DATABASE_URL": "postgres:\/\/app:tr0ub\u0026dor-and-3@db.example.internal", "KEY_FILE": "\/run\/secrets\/key"}
+            """#
+        let lines = [
+            "123456789012", "é😀-and-more", "https://hooks.test/T0/B0", "app:tr0ub&dor-and-3@db.example.internal",
+        ]
+        #expect(
+            masked(lines.map { $0 + " /run/secrets/key" }, hiding: document)
+                == ["***", "***", "***", "app:***@db.example.internal"].map { $0 + " /run/secrets/key" })
+    }
+
     @Test func `a certificate is no value, and each private line of a key is one`() {
         let body = (0..<3).map { Data(repeating: UInt8(70 + $0), count: 48).base64EncodedString() }
         func block(_ label: String) -> [String] { ["-----BEGIN \(label)-----"] + body + ["-----END \(label)-----"] }

@@ -38,8 +38,8 @@ package struct SearchedValues {
         for (place, value) in values.enumerated() {
             let part = Origin(value: place, isWhole: false)
             forms.addValue(value.content, as: value.isConfidential ? Origin(value: place, isWhole: true) : nil, part)
-            let members = unsafe value.content.borrow { unsafe Self.credentialMembers(of: $0) }
-            for member in members { forms.addValue(member, as: part, part) }
+            let members = unsafe value.content.borrow { unsafe Self.members(of: $0) }
+            for member in members { forms.addValue(member.content, as: member.isConfidential ? part : nil, part) }
         }
         plain = FormTable(forms.plain)
         decoded = FormTable(forms.decoded)
@@ -50,10 +50,9 @@ package struct SearchedValues {
     /// The most bytes of a log that one value can take up.
     package var reach: Int { max(plain.longest + 2, 3 * decoded.longest) }
 
-    private static func credentialMembers<Content: RandomAccessCollection<UInt8>>(of content: Content) -> [SecretBox]
+    private static func members<Content: RandomAccessCollection<UInt8>>(of content: Content) -> [Value]
     where Content.Index == Int {
-        let parts = ValueParts(of: content)
-        return parts.credentialMembers.map(parts.unescaped)
+        ValueParts(of: content).members
     }
 }
 

@@ -66,33 +66,38 @@ struct ValueParts<Value: RandomAccessCollection<UInt8>> where Value.Index == Int
 
     // MARK: - Documents in JSON
 
-    /// The texts of the members, at any depth, whose names stand for credentials; between their quotes, and still escaped.
-    var credentialMembers: [Range<Int>] {
+    /// The members, at any depth, that are credentials, or whose escapes may hide one from the search in the whole.
+    var members: [SearchedValues.Value] {
         guard value.first(where: { $0 > 0x20 }) == UInt8(ascii: "{") else { return [] }
-        var found: [Range<Int>] = []
-        var previous: Range<Int>?
-        while let text = quotedText(from: previous.map { $0.upperBound + 1 } ?? value.startIndex) {
-            if let name = previous, isCredential(text, named: name) { found.append(text) }
-            previous = text
+        var found: [SearchedValues.Value] = []
+        var place = value.startIndex
+        while let quote = value[place...].firstIndex(of: UInt8(ascii: "\"")),
+            let text = QuotedText(in: value, at: quote)
+        {
+            if let member = member(named: text) { found.append(member) }
+            place = text.end
         }
         return found
     }
 
-    private func isCredential(_ text: Range<Int>, named name: Range<Int>) -> Bool {
-        let between = value[name.upperBound + 1..<text.lowerBound - 1].lazy.filter { $0 > 0x20 }
-        return between.elementsEqual(":".utf8) && name.count < 100
-            && CredentialSigns.isCredential(name: String(decoding: value[name], as: UTF8.self))
-            && CredentialSigns.mayBeCredential(bytes: value[text])
+    /// `nil` also if the text is not a name.
+    private func member(named name: QuotedText<Value>) -> SearchedValues.Value? {
+        let colon = value[name.end...].drop { $0 <= 0x20 }
+        guard colon.first == UInt8(ascii: ":"), name.written.count < 100 else { return nil }
+        let rest = colon.dropFirst().drop { $0 <= 0x20 }
+        let text = QuotedText(in: value, at: rest.startIndex)
+        let written = text?.written ?? rest.prefix { (0x30...0x39).contains($0) }
+        guard written.count >= SearchedValues.shortestBytes else { return nil }
+        let content = text?.unescaped ?? copy(of: written.startIndex..<written.endIndex)
+        let isCredential = unsafe content.borrow { unsafe Self.isCredential($0, named: name.name) }
+        guard isCredential || written.contains(UInt8(ascii: "\\")) else { return nil }
+        return SearchedValues.Value(content, isConfidential: isCredential)
     }
 
-    private func quotedText(from start: Int) -> Range<Int>? {
-        guard let quote = value[start...].firstIndex(of: UInt8(ascii: "\"")) else { return nil }
-        var place = quote + 1
-        while place < value.endIndex {
-            if value[place] == UInt8(ascii: "\"") { return quote + 1..<place }
-            place += value[place] == UInt8(ascii: "\\") ? 2 : 1
-        }
-        return nil
+    /// The rule by which `stack secure` takes a whole variable for a secret.
+    private static func isCredential(_ bytes: some Collection<UInt8>, named name: String) -> Bool {
+        (CredentialSigns.isCredential(name: name) || CredentialSigns.isWebhook(name: name, bytes: bytes))
+            && CredentialSigns.mayBeCredential(bytes: bytes)
     }
 
     // MARK: - Copies in locked memory
@@ -112,52 +117,10 @@ struct ValueParts<Value: RandomAccessCollection<UInt8>> where Value.Index == Int
         }
     }
 
-    /// Undoes JSON's escapes of ASCII characters.
-    func unescaped(_ range: Range<Int>) -> SecretBox {
-        .written { put in
-            var rest = value[range]
-            while let byte = rest.popFirst() {
-                guard byte == UInt8(ascii: "\\"), let letter = rest.popFirst() else {
-                    put(byte)
-                    continue
-                }
-                let isCode = letter == UInt8(ascii: "u") && rest.starts(with: "00".utf8)
-                let code = isCode ? Self.byte(ofDigits: rest.dropFirst(2)) : nil
-                if code != nil { rest = rest.dropFirst(4) }
-                put(code ?? Self.byte(ofEscape: letter))
-            }
-        }
-    }
-
-    private static func byte(ofEscape letter: UInt8) -> UInt8 {
-        switch Unicode.Scalar(letter) {
-        case "n": 0x0a
-        case "r": 0x0d
-        case "t": 0x09
-        default: letter
-        }
-    }
-
     private static func byte(ofDigits digits: Value.SubSequence) -> UInt8? {
         guard let high = digits.first.flatMap(Hex.digitValue),
             let low = digits.dropFirst().first.flatMap(Hex.digitValue)
         else { return nil }
         return high << 4 | low
-    }
-}
-
-extension SecretBox {
-    /// Runs `write` twice: to count the bytes, and to store them. So they need no buffer in between.
-    static func written(by write: ((UInt8) -> Void) -> Void) -> SecretBox {
-        var count = 0
-        write { _ in count += 1 }
-        let bytes = unsafe SecretBytes(count: count) { buffer in
-            var place = 0
-            write { byte in
-                unsafe buffer[place] = byte
-                place += 1
-            }
-        }
-        return SecretBox(bytes)
     }
 }

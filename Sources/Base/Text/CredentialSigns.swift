@@ -87,6 +87,12 @@ extension CredentialSigns {
         return !isPath && !isReference && !switchValues.contains { lowercase.elementsEqual($0.utf8) }
     }
 
+    /// Anybody who knows the URL of a webhook can post to it.
+    package static func isWebhook(name: String, bytes: some Collection<UInt8>) -> Bool {
+        bytes.starts(with: "https://".utf8) && bytes.split(separator: UInt8(ascii: "/")).count > 2
+            && words(of: name).contains(where: ["slack", "discord", "webhook"].contains)
+    }
+
     /// The password of the URL whose `://` begins at `place`.
     package static func urlPassword<Source: RandomAccessCollection<UInt8>>(in bytes: Source, at place: Int) -> Range<
         Int

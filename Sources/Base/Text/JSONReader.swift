@@ -16,9 +16,13 @@ extension JSON {
     ///
     /// Strict: no comments, no trailing commas, no duplicate keys, no leading zeros, valid UTF-8 only.
     ///
+    /// - Parameter fractionsAsText: whether a number that is no `Int64` is read as a string, exactly as it is written.
     /// - Throws: `TextError.json` with line and column.
-    package static func read(_ text: [UInt8], limits: JSONLimits = JSONLimits()) throws(TextError) -> JSON {
+    package static func read(
+        _ text: [UInt8], limits: JSONLimits = JSONLimits(), fractionsAsText: Bool = false
+    ) throws(TextError) -> JSON {
         var reader = JSONReader(text: text, limits: limits)
+        reader.readsFractionsAsText = fractionsAsText
         return try reader.document()
     }
 
@@ -31,6 +35,7 @@ extension JSON {
 struct JSONReader {
     let text: [UInt8]
     let limits: JSONLimits
+    var readsFractionsAsText = false
     var offset = 0
 
     init(text: [UInt8], limits: JSONLimits) {
@@ -120,6 +125,7 @@ struct JSONReader {
         }
         let literal = String(decoding: text[start..<offset], as: UTF8.self)
         if isInteger, let value = Int64(literal) { return .integer(value) }
+        if readsFractionsAsText { return .string(literal) }
         guard let value = Double(literal), value.isFinite else {
             throw failure("this number is too large", at: start)
         }

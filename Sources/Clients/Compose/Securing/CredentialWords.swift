@@ -23,10 +23,7 @@ enum CredentialWords {
     /// The credentials in a variable: all of it, or parts.
     static func parts(ofVariable name: String, _ value: String) -> [Part] {
         let inner = parts(in: value)
-        // Anybody who knows the URL of a webhook can post to it.
-        let isWebhook =
-            value.hasPrefix("https://") && value.split(separator: "/").count > 2
-            && !["slack", "discord", "webhook"].allSatisfy { !CredentialSigns.words(of: name).contains($0) }
+        let isWebhook = CredentialSigns.isWebhook(name: name, bytes: value.utf8)
         guard isWebhook || CredentialSigns.isCredential(name: name), !inner.contains(where: \.isInURL) else {
             return inner
         }
