@@ -43,6 +43,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         fields = [{"label": "username", "value": "ann"}, {"label": "password", "value": value}]
         answers = {
             "/v3/configs/config/secrets/download?format=json": {"API_KEY": value},
+            "/document": value.encode(),
             "/v1/vaults/": {"fields": fields},
             "/api/v4/secrets/API_KEY?": {"secret": {"secretKey": "API_KEY", "secretValue": value}},
         }

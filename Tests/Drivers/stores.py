@@ -72,6 +72,15 @@ class Store:
             self.fails_once(words, 200, self.holding(document), fields=fields)
         self.fails_once("is not JSON", 200, self.holding("hunter2"))
 
+    def test_a_star_takes_all_fields_in_one_order_and_as_they_are_written(self):
+        self.options["field"] = "*"
+        self.server.script = [(200, self.holding('{"b": 1.10, "a": "", "c": 5, "d": null}'))]
+        self.assertEqual(self.must().value, '{"a":"","b":"1.10","c":5,"d":null}')
+        self.fails_once('the key "a" has an object', 200, self.holding('{"a": {"b": "hunter2"}}'))
+        self.fails_once("has no fields", 200, self.holding('["hunter2"]'))
+        many = {f"K{number}": "hunter2" for number in range(501)}
+        self.fails_once("more than 500 keys", 200, self.holding(json.dumps(many)))
+
     def test_a_broken_answer_gives_no_value(self):
         self.fails_once("redirects", 307, b"hunter2", {"Location": ADDRESS + "/elsewhere"})
         self.fails_once("is empty", 200, self.holding(""))
@@ -164,6 +173,15 @@ class HTTP(Store, MockCase):
         self.assertEqual((result.value, result.username), ("first-value", "ann"))
         self.refused("no element with label=pin", field="pin")
         self.fails_once("several elements", 200, {"fields": 2 * [{"label": "password", "value": "hunter2"}]})
+
+    def test_a_star_gathers_the_fields_of_a_list(self):
+        self.options |= {"json_path": "fields[label=*].value", "field": "*"}
+        fields = [{"label": "B", "value": "hunter2"}, {"label": "empty"}, {"label": "A", "value": "ann"}]
+        self.server.script = [(200, {"fields": fields})]
+        self.assertEqual(self.must().value, '{"A":"ann","B":"hunter2"}')
+        self.fails_once("has no field valeu", 200, {"fields": fields}, json_path="fields[label=*].valeu")
+        self.fails_once("has no fields", 200, {"fields": fields}, json_path="fields[lable=*].value")
+        self.fails_once("several elements", 200, {"fields": 2 * fields})
 
     def test_the_whole_answer_is_taken_only_on_request(self):
         self.server.script = [(200, b"not JSON\n")]

@@ -103,6 +103,12 @@ class KeyValue(VaultCase):
         self.refused("more is not a string", fields="more")
         self.refused("no field absent", field="absent")
 
+    def test_a_star_takes_all_fields_of_a_flat_document(self):
+        self.refused('the key "more" has an object', field="*")
+        api("secret/data/flat", data={"word": AWKWARD, "port": 5, "rate": 0.25})
+        document = json.loads(self.must(path="secret/data/flat", field="*").value)
+        self.assertEqual(document, {"word": AWKWARD, "port": 5, "rate": "0.25"})
+
     def test_the_result_follows_the_content_and_not_its_number(self):
         self.options["path"], path = "secret/data/creds/a b?#", "creds/a%20b%3F%23"
         results = []

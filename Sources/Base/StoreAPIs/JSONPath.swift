@@ -85,6 +85,16 @@ package struct JSONPath: Equatable, Sendable {
         return value
     }
 
+    /// The texts that the first `*` can stand for; `nil`: there is no object or list of fields at that place.
+    package func fieldNames(in document: JSON) throws(Miss) -> [String]? {
+        guard let place = steps.firstIndex(where: { JSONPath(steps: [$0]).takesField }) else { return nil }
+        let parent = try JSONPath(steps: Array(steps[..<place])).value(in: document)
+        guard case .element(let key, _) = steps[place] else { return parent.object?.keys }
+        guard let elements = parent.array else { return nil }
+        let names = elements.compactMap { $0[key]?.scalarText }
+        return names.isEmpty && !elements.isEmpty ? nil : names
+    }
+
     // MARK: - Parsing
 
     /// What is between two brackets.

@@ -67,7 +67,7 @@ extension JSON {
 }
 
 extension Failure {
-    fileprivate init(_ miss: JSONPath.Miss) {
+    init(_ miss: JSONPath.Miss) {
         switch miss {
         case .member(let name, let names):
             self.init(

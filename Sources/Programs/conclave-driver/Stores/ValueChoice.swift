@@ -5,7 +5,8 @@ import Text
 struct ValueChoice {
     static func settings(defaultPath: String) -> [Setting] {
         [
-            Setting("field", "the field of the JSON that is the secret's value", defaultValue: ""),
+            Setting("field", "the field of the JSON that is the secret's value", defaultValue: "").explained(
+                "A star takes all fields, as one flat JSON object."),
             Setting("json-path", "the place of a field in the JSON", defaultValue: defaultPath).explained(
                 """
                 Names are joined by dots, [0] takes an array's first element, and [KEY=TEXT] takes the one element \
@@ -32,7 +33,8 @@ struct ValueChoice {
         let hasField = !run["field"].isEmpty
         guard hasField || !given.takesField else {
             throw Failure(
-                "the field is not named", try: "add --driver-opt field=NAME; or json-path=. for the whole answer")
+                "the field is not named",
+                try: "add --driver-opt field=NAME; field=* for all fields; or json-path=. for the whole answer")
         }
         guard path.takesField || !hasField && run.fields.isEmpty else {
             throw Failure("json-path has no * for the name of a field", try: "a path such as data.*")
@@ -47,13 +49,13 @@ struct ValueChoice {
         guard !document.isEmpty else { throw Failure("the value in the store is empty") }
         var content = JSON.null
         if !takesWhole || !run.fields.isEmpty {
-            guard let json = try? JSON.read(document) else {
+            guard let json = run.readDocument(document) else {
                 throw Failure("the value in the store is not JSON, so it has no fields")
             }
             content = json
         }
         var value = document
-        if !takesWhole { value = Array(try content.textField(run["field"], at: path).utf8) }
+        if !takesWhole { value = try run.chosenValue(in: content, at: path) }
         if run["sole"].isEmpty ? isSole : run.isOn("sole") { try run.report(.kind, "sole") }
         try run.planNextPoll()
         return try run.deliver(value, withFieldsOf: content, at: path)

@@ -38,7 +38,7 @@ struct VaultDriver: Driver {
 
     private static let keyValueSettings = [
         Setting("field", "for KV, the field that is the secret's value", defaultValue: "").explained(
-            "KV requires this setting."),
+            "KV requires this setting. A star takes all fields, as one flat JSON object."),
         Setting("version", "for KV, a version other than the newest", defaultValue: ""),
     ]
     private static let certificateSettings = [
@@ -123,10 +123,10 @@ extension VaultDriver {
         guard !run["field"].isEmpty else {
             throw Failure(
                 "the field of \(path.text) is not named", why: "it has: " + names.joined(separator: ", "),
-                try: "add --driver-opt field=NAME")
+                try: "add --driver-opt field=NAME, or field=* for all fields")
         }
         try run.planNextPoll()
-        return try deliver(content, main: run["field"])
+        return try run.deliver(run.chosenValue(in: content), withFieldsOf: content)
     }
 
     private func readStaticLogin() throws(Failure) -> [UInt8] {
@@ -195,7 +195,9 @@ extension VaultDriver {
     private func readData(query: String = "") throws(Failure) -> JSON {
         let session = try openSession()
         defer { session.logOut() }
-        return try session.client.request(path.text, query: query).accepted()["data"] ?? .null
+        let answer = try session.client.request(path.text, query: query)
+        try answer.accepted()
+        return run.readDocument(answer.bytes)?["data"] ?? .null
     }
 
     private func deliver(_ content: JSON, main: String) throws(Failure) -> [UInt8] {
