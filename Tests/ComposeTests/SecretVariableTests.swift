@@ -19,7 +19,13 @@ import Testing
         #expect(ReadStack(file("A"), file("B")).program.hiddenVariables == ["A", "B"])
     }
 
-    @Test(arguments: ["x-env: ''", "x-env: A B", "x-env: [A]", "x-env: A, x-on-change: none"])
+    @Test func `a star takes every key of a document, and restarts the task`() {
+        let read = ReadStack(service: "secrets: [{source: db, x-env: '*'}]", Self.declared)
+        #expect(read.program.document?.name == "db" && read.program.hiddenVariables.isEmpty, "\(read.said)")
+        #expect(Optional(read.task).files.map { $0.reaction?.onChangeText } == ["restart"])
+    }
+
+    @Test(arguments: ["x-env: ''", "x-env: 'A*'", "x-env: A B", "x-env: [A]", "x-env: A, x-on-change: none"])
     func `a wrong variable is refused at its line`(keys: String) {
         let read = ReadStack(service: "secrets: [{source: db, \(keys)}]", Self.declared)
         #expect(!read.isTaken && read.says("f:1:", "x-env"), "\(read.said)")

@@ -90,7 +90,7 @@ extension Agent {
             old != value
         {
             tasks[id]?.values.removeAll { $0.secretID == secret && $0.version == version }
-            tasks[id]?.values.append(HeldValue(secretID: secret, version: version, value: value))
+            tasks[id]?.holdValue(value, of: secret, version: version)
             tasks[id]?.noteContent(of: .secret(secret), version, replacesOther: old != nil)
         }
         finishAssignment(at: now, &effects)

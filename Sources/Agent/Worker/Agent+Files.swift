@@ -242,7 +242,8 @@ extension Agent {
         var (files, older) = ([PublishedFile](), [PublishedFile]())
         for reference in held.files.references {
             guard let given = bySource[reference.source],
-                let content = filledContent(of: given, for: held)
+                let filled = filledContent(of: given, for: held),
+                let content = reference.target?.isDocument == true ? held.expandedDocument : filled
             else { return nil }
             var target = reference.target ?? FileTarget()
             if target.label.isEmpty { target.name = reference.name }

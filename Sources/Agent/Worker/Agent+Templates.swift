@@ -28,7 +28,10 @@ extension Agent {
 
     /// Does nothing while a content is missing; no generation is made then either (W1).
     func fillTemplates(of held: inout HeldTask, _ versions: [SourceVersion]) throws(TaskTemplates.Refusal) {
-        guard versions.contains(where: \.isTemplate) || held.task.spec?.program?.variableTemplates.isEmpty == false
+        let program = held.task.spec?.program
+        guard
+            versions.contains(where: \.isTemplate) || program?.variableTemplates.isEmpty == false
+                || program?.document != nil
         else { return held.templates.dropResults() }
         var contents: [Source: PublishedFile.Content] = [:]
         for given in versions {
@@ -56,6 +59,9 @@ extension TaskTemplates.Refusal {
 }
 
 extension HeldTask {
+    /// The content of the hidden file of the task's document.
+    var expandedDocument: PublishedFile.Content? { templates.documentVariables.map(PublishedFile.Content.secret) }
+
     /// The hidden files of the variables that are templates.
     var filledVariables: [PublishedFile] {
         (task.spec?.program?.variableTemplates ?? []).compactMap { variable in

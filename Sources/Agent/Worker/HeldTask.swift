@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Text
 
 /// A task on this node, and the values that it needs.
 package struct HeldTask: Sendable {
@@ -126,7 +127,7 @@ package struct HeldTask: Sendable {
     /// present values again.
     package var quotableValues: [SecretBox]? {
         guard !lacksFormerValues, !templates.lacksFormerForms, hasShownValues else { return nil }
-        return values.map(\.value) + formerValues + templates.quotableForms
+        return values.flatMap(\.quotable) + formerValues + templates.quotableForms
     }
 
     /// Whether the node has the values that the task's files show.
@@ -140,6 +141,14 @@ package struct HeldTask: Sendable {
 
     func value(of secret: SecretID, _ version: UInt64?) -> SecretBox? {
         values.first { $0.secretID == secret && $0.version == version }?.value
+    }
+
+    /// A program quotes the members of its document, which the document's own text has only in escaped form.
+    mutating func holdValue(_ value: SecretBox, of secret: SecretID, version: UInt64) {
+        let isDocument = files.references(to: .secret(secret)).map { $0.target?.isDocument == true }
+        let members = isDocument.contains(true) ? (try? FlatDocument(value))?.quotableValues : nil
+        let whole = members == nil || isDocument.contains(false) ? [value] : []
+        values.append(HeldValue(secretID: secret, version: version, value: value, quotable: whole + (members ?? [])))
     }
 
     /// Notes content that has arrived. A restored cluster reuses version numbers, so the bytes are compared too.
@@ -191,6 +200,8 @@ package struct HeldValue: Sendable {
     package var secretID: SecretID
     package var version: UInt64
     package var value: SecretBox
+    /// The value in the forms in which the task has it.
+    var quotable: [SecretBox]
 }
 
 /// A version of a config that tasks of this node need.

@@ -33,15 +33,17 @@ package struct TaskTemplates: Sendable {
     private var formerForms: [[SecretBox]] = []
     /// Whether those of a replaced generation are no longer known.
     private(set) var lacksFormerForms = false
+    /// The hidden file with the variables of the task's document.
+    private(set) var documentVariables: SecretBox?
 
-    var isEmpty: Bool { entries.isEmpty && formerForms.isEmpty }
+    var isEmpty: Bool { entries.isEmpty && formerForms.isEmpty && documentVariables == nil }
 
     subscript(key: Key) -> SecretBox? { entries[key]?.filled.text }
 
     /// The values as they appear in the filled templates, for hiding them in a program's output.
     var quotableForms: [SecretBox] { entries.values.flatMap(\.filled.inserted) + formerForms.joined() }
 
-    /// Fills in all templates of a generation, or changes nothing.
+    /// Fills in all templates of a generation and expands its document, or changes nothing.
     mutating func fillAll(
         of spec: TaskSpec?, _ versions: [SourceVersion], contents: [Source: PublishedFile.Content]
     ) throws(Refusal) {
@@ -63,6 +65,9 @@ package struct TaskTemplates: Sendable {
             next[key] = Entry(filled: filled, madeFrom: contents.filter { read.contains($0.key) }, cost: before - left)
             replaced += entries[key]?.filled.inserted ?? []
         }
+        documentVariables = try Self.expandDocument(of: spec?.program) {
+            next[.file($0)]?.filled.text ?? contents[$0]?.locked
+        }
         (entries, self.layout) = (next, layout)
         guard !replaced.isEmpty else { return }
         formerForms.append(replaced)
@@ -74,9 +79,21 @@ package struct TaskTemplates: Sendable {
         }
     }
 
+    private static func expandDocument(of program: ProgramSpec?, content: (Source) -> SecretBox?) throws(Refusal)
+        -> SecretBox?
+    {
+        guard let program, let document = program.document, let text = content(document.source) else { return nil }
+        do { return try FlatDocument(text).variablesFile(for: program) } catch {
+            throw Refusal(
+                reason: "\(document.source.kind) \(document.name) can't be the task's variables: \(error)",
+                culprits: [document.source])
+        }
+    }
+
     /// Forgets the results, when no file is a template any more or the task has ended.
     mutating func dropResults() {
         entries = [:]
         formerForms = []
+        documentVariables = nil
     }
 }

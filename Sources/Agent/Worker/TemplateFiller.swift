@@ -8,6 +8,7 @@ struct TemplateFiller {
     private let names: ReferenceNames
     private let environment: [String: String]
     private let hiddenVariables: Set<String>
+    private let hasDocument: Bool
     private let context: String
     private let contents: [Source: PublishedFile.Content]
     private let templates: Set<Source>
@@ -17,6 +18,7 @@ struct TemplateFiller {
         names = ReferenceNames(references)
         environment = spec?.program?.environmentByName ?? [:]
         hiddenVariables = Set(spec?.program?.hiddenVariables ?? [])
+        hasDocument = spec?.program?.document != nil
         self.context = context
         self.contents = contents
         self.templates = templates
@@ -75,10 +77,15 @@ struct TemplateFiller {
         guard !hiddenVariables.contains(name) else {
             throw .invalid("env can't read \(name), which comes from a secret or config; name that instead")
         }
+        // An empty text in place of a document's key could become a password.
+        guard environment[name] != nil || !hasDocument else {
+            throw .invalid(
+                "env can't read a document's keys, and the service has no \(name.truncated(to: 80).printable)")
+        }
         return environment[name] ?? ""
     }
 
-    private static func checkVariable(_ name: String, _ value: SecretBox) throws(TextError) {
+    static func checkVariable(_ name: String, _ value: SecretBox) throws(TextError) {
         guard unsafe value.borrow({ unsafe !$0.contains(0) }) else {
             throw .invalid("no variable can hold a zero byte; base64 encodes it")
         }
@@ -89,7 +96,7 @@ struct TemplateFiller {
 }
 
 extension PublishedFile.Content {
-    fileprivate var locked: SecretBox {
+    var locked: SecretBox {
         switch self {
         case .secret(let value): value
         case .config(let data): SecretBox(SecretBytes(copying: data))

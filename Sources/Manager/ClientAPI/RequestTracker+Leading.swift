@@ -194,7 +194,7 @@ extension RequestTracker {
     /// Adds the warnings about a successful request's changes to its reply.
     private func addRemarks(on changes: [Change], of request: Request, to reply: inout Reply, _ view: some RequestView)
     {
-        let (store, caveats) = (view.store, Caveats(view.store))
+        let (store, caveats) = (view.store, Caveats(view.store, open: view.openValue))
         do throws(Failure) {
             let whole = caveats.text(of: changes)
             let rights = whole.isEmpty ? nil : try Rights.of(request.actor, in: store, at: store.time)

@@ -4,6 +4,7 @@ import Logging
 import Model
 import Planning
 import Platform
+import Reporting
 import Store
 
 // MARK: - Rotations
@@ -68,6 +69,8 @@ extension Leadership {
     private func commitValues(_ envelopes: [Bytes], of rotation: Rotation) {
         var result = rotation.run.rotationResult(rotation.output)
         result.sizes = envelopes.map { UInt64($0.count) }
+        let remark = Caveats(manager.store).documentRemark(on: rotation.output?.values ?? [], of: rotation.run.secret)
+        if let remark { result.warning += result.warning.isEmpty ? remark : "; \(remark)" }
         let admission = RotationAdmission(manager.store, zones: manager.zones, at: manager.wallClock)
         let sealed = Bytes(envelopes.flatMap(\.array))
         do throws(Failure) {

@@ -86,7 +86,7 @@ extension Manager {
             do throws(Failure) {
                 let reply = try Preview.previewCommand(
                     proposal, sealed: sealed, in: store, observed: observations.tasks,
-                    warning: { Caveats($0).text(of: $1) })
+                    warning: { Caveats($0, open: self.openValue).text(of: $1) })
                 let rights = try Rights.of(proposal.actor, in: store, at: proposal.time)
                 sendReply(rights?.cut(preview: reply, of: proposal) ?? reply, to: stream)
             } catch {

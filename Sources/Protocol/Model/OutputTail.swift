@@ -40,9 +40,7 @@ package struct OutputTail {
         var isHidden = bytes.indices.map { isCut && $0 < Self.window }
         var readings = values.isEmpty ? [] : OutputReading.all(of: bytes)
         for place in readings.indices {
-            for value in values {
-                unsafe value.borrow { unsafe Self.markParts(of: $0, in: readings[place], &isHidden) }
-            }
+            Self.markParts(of: values, in: readings[place], &isHidden)
             readings[place].wipe()
         }
         var shown: [UInt8] = []
@@ -58,45 +56,21 @@ package struct OutputTail {
         bytes.removeAll(keepingCapacity: true)
     }
 
-    /// A line such as `-----END CERTIFICATE-----` is not secret, and its words are in most messages about such a value.
-    private static func endOfPEMLabel(in value: UnsafeRawBufferPointer, at offset: Int) -> Int? {
-        guard unsafe value[offset] == 0x2d, unsafe offset == 0 || value[offset - 1] == 0x0a else { return nil }
-        let line = unsafe value[offset...].prefix(64).prefix { $0 == 0x2d || $0 == 0x20 || (0x41...0x5a).contains($0) }
-        let isLabel = unsafe line.starts(with: "-----BEGIN ".utf8) || line.starts(with: "-----END ".utf8)
-        return unsafe isLabel && line.suffix(5).elementsEqual("-----".utf8) ? line.endIndex : nil
-    }
-
-    private static func markParts(of value: UnsafeRawBufferPointer, in reading: OutputReading, _ isHidden: inout [Bool])
-    {
-        var count = value.count
-        while count > 0, unsafe value[count - 1] <= 0x20 { count -= 1 }
-        let width = min(Self.window, count)
-        guard width >= reading.shortestValue, width <= reading.bytes.count else { return }
-        let mask = UInt64.max >> UInt64(64 - 8 * width)
-        func folded(_ byte: UInt8) -> UInt64 { UInt64((0x41...0x5a).contains(byte) ? byte | 0x20 : byte) }
-        func slot(_ run: UInt64) -> Int { Int((run &* 0x9e37_79b9_7f4a_7c15) >> 50) }
-        // The table spares a large value nearly all looks into the dictionary.
-        var (ends, isPossible) = ([UInt64: [Int]](), [Bool](repeating: false, count: 1 << 14))
-        var run: UInt64 = 0
-        for (end, byte) in reading.bytes.enumerated() {
-            run = (run << 8 | folded(byte)) & mask
-            guard end + 1 >= width else { continue }
-            ends[run, default: []].append(end)
-            isPossible[slot(run)] = true
-        }
-        var start = 0
-        for offset in 0..<count where offset >= start {
-            if let end = unsafe Self.endOfPEMLabel(in: value, at: offset) {
-                start = end
-                continue
-            }
-            run = unsafe (run << 8 | folded(value[offset])) & mask
-            guard offset + 1 >= start + width, isPossible[slot(run)], let found = ends.removeValue(forKey: run) else {
-                continue
-            }
-            for end in found {
-                let source = reading.sources[end + 1 - width].lowerBound..<reading.sources[end].upperBound
-                for position in source { isHidden[position] = true }
+    private static func markParts(of values: [SecretBox], in reading: OutputReading, _ isHidden: inout [Bool]) {
+        // A document brings hundreds of values, so all those of one width share an index.
+        var indexes: [Int: OutputRuns] = [:]
+        for value in values {
+            unsafe value.borrow { bytes in
+                var count = bytes.count
+                while count > 0, unsafe bytes[count - 1] <= 0x20 { count -= 1 }
+                let width = min(Self.window, count)
+                guard width >= reading.shortestValue, width <= reading.bytes.count else { return }
+                let ends = unsafe indexes[width, default: OutputRuns(of: reading.bytes, width: width)]
+                    .takeEnds(ofRunsIn: bytes, count: count)
+                for end in ends {
+                    let source = reading.sources[end + 1 - width].lowerBound..<reading.sources[end].upperBound
+                    for position in source { isHidden[position] = true }
+                }
             }
         }
     }

@@ -18,7 +18,7 @@ struct Starter {
 
     /// `nil`: the task has no such variables.
     init?(_ launch: TaskLaunch, secrets: String) {
-        guard launch.spec.program?.hiddenVariables.isEmpty == false else { return nil }
+        guard launch.spec.program?.hasHiddenVariables == true else { return nil }
         self.launch = launch
         self.secrets = secrets
     }

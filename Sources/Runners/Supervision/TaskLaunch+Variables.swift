@@ -10,8 +10,13 @@ extension TaskLaunch {
     {
         let given = Set((exec?.environment ?? []).map(\.variableName))
         let names = (spec.program?.hiddenVariables ?? []).filter { !given.contains($0) }
-        guard !names.isEmpty else { return [] }
+        var options = names.map { "variable=\($0)" }
+        if spec.program?.document != nil {
+            options.append("document=\(FileTarget.everyKey)")
+            options += given.filter(FileTarget.isVariableKey).sorted().map { "spared=\($0)" }
+        }
+        guard !options.isEmpty else { return [] }
         let generation = exec?.stagedVariables.map { "\(secrets)/\($0)" } ?? secrets
-        return ["variables=\(generation)/\(FileTarget.variablesFolder)"] + names.map { "variable=\($0)" }
+        return ["variables=\(generation)/\(FileTarget.variablesFolder)"] + options
     }
 }

@@ -125,6 +125,7 @@ enum LimitsPage {
             "Variables and arguments together":
                 "a quarter of `--ulimit stack`, so usually \(size(LaunchLimits.usualStackBytes / 4))",
             "Variables from secrets and configs together": size(LaunchLimits.hiddenVariablesBytes),
+            "Keys of a document that becomes variables": number(FlatDocument.maxKeys),
             "A path": "\(size(LaunchLimits.pathBytes)), and \(size(StoreLimits.componentBytes)) for each name in it",
             "A user or group ID": number(UInt32.max - 1),
             "`--limit-pids`": number(LaunchLimits.processes),

@@ -389,7 +389,8 @@ extension StackKeyGroup {
                 "x-env", .extension,
                 """
                 Delivers the value as this [environment variable](../Users/Secrets/Variables.md). Add `target` to \
-                get a file as well. A new version restarts the task.
+                get a file as well. A new version restarts the task. With `"*"`, \
+                [each key of a JSON object](../Users/Secrets/Variables.md#take-every-key-of-a-document) is a variable.
                 """),
             Key(
                 "x-on-change", .extension,

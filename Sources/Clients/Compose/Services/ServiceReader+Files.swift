@@ -81,9 +81,11 @@ extension ServiceReader {
             }
             return ""
         }
-        if !FileTarget.isVariableName(name) {
+        if !FileTarget.isVariableOrDocument(name) {
             report.error(
-                inner.mark(of: "x-env"), "\(inner.name("x-env")) must be a variable's name, such as DB_PASSWORD")
+                inner.mark(of: "x-env"),
+                "\(inner.name("x-env")) must be a variable's name, such as DB_PASSWORD, or '*' for each key of a JSON object"
+            )
         } else if reaction?.notifies == true || reaction?.silent == true {
             report.error(
                 inner.mark(of: "x-on-change"),

@@ -217,7 +217,7 @@ struct LabelSettings {
         _ label: SettingLabel, from source: File, to files: inout [File]
     ) throws(Failure) {
         let variables = items(of: label.text)
-        guard !variables.isEmpty, variables.allSatisfy(FileTarget.isVariableName) else {
+        guard !variables.isEmpty, variables.allSatisfy(FileTarget.isVariableOrDocument) else {
             throw label.invalid(try: "a variable's name, such as DB_PASSWORD")
         }
         let present = Set(files.filter { $0.name == source.name }.compactMap { $0.target?.variable })

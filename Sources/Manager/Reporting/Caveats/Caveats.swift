@@ -1,12 +1,19 @@
+import Bytes
 import Model
 import Store
 
 /// Builds the warnings that accompany a successful command.
 package struct Caveats {
     let store: ReplicatedStore
+    let open: (Bytes, SecretID) -> SecretBox?
 
-    /// - Parameter store: with the command applied.
-    package init(_ store: ReplicatedStore) { self.store = store }
+    /// - Parameters:
+    ///   - store: with the command applied.
+    ///   - open: opens an envelope of a secret, for the keys of a document.
+    package init(_ store: ReplicatedStore, open: @escaping (Bytes, SecretID) -> SecretBox? = { _, _ in nil }) {
+        self.store = store
+        self.open = open
+    }
 
     /// The warnings about the services and rollouts that a command has changed, one line each; at most ten.
     package func text(of changes: [Change]) -> String {
@@ -19,7 +26,9 @@ package struct Caveats {
             case .service(let id): store.services[id].map(workloadCaveats) ?? []
             case .network(let id): store.networks[id].map { networkCaveats($0, isNew: change.action == .created) } ?? []
             case .rollout(let id):
-                store.rollouts[id].map { unnotifiedCaveats($0) + jointCaveats($0) + orderCaveats($0) } ?? []
+                store.rollouts[id].map {
+                    unnotifiedCaveats($0) + jointCaveats($0) + orderCaveats($0) + documentCaveats($0)
+                } ?? []
             case .node(let id): homeCaveats(ofNode: id)
             case .config(let id): store.configs[id].flatMap(templateCaveat(ofConfig:)).map { [$0] } ?? []
             case .secret(let id): store.secrets[id].map { programCaveats($0, change) } ?? []
@@ -37,6 +46,7 @@ package struct Caveats {
         case .grant: grantCaveats(service)
         case .service, .job:
             portCaveats(service) + loginCaveats(service) + volumeCaveats(service) + updateCaveats(service)
+                + documentCaveats(service)
                 + [
                     holdCaveat(service), blindVerificationCaveat(service), crowdingCaveat(service),
                     fatalSignalCaveat(service), constraintCaveat(service), stopCaveat(service),

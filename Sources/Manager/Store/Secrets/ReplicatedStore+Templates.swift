@@ -30,9 +30,11 @@ extension ReplicatedStore {
         return mayHave && spec.files.contains { !templatesInUse(by: $0).isEmpty }
     }
 
-    /// Such a task tries its templates on the next versions, so that it is not stopped for a successor that can't start.
+    /// Such a task tries its templates and its document on the next versions, so that it is not stopped for a successor
+    /// that can't start.
     func restartsForTemplate(_ spec: TaskSpec?) -> Bool {
-        spec?.program?.variableTemplates.isEmpty == false || spec.restartsOnChange && hasTemplates(spec)
+        spec?.program?.variableTemplates.isEmpty == false || spec?.program?.document != nil
+            || spec.restartsOnChange && hasTemplates(spec)
     }
 
     /// A spec's files, then each again with the reaction of every template that names it.

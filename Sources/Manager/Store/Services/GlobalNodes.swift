@@ -26,10 +26,10 @@ extension ReplicatedStore {
     /// The level that a node must have to run a task of `spec`; 0: any node can.
     package func nodeLevel(of spec: TaskSpec?) -> UInt32 {
         // An earlier node would run the program without its input.
-        if spec?.isAttached == true, spec?.program?.openInput == true { return FeatureLevel.steps }
-        if spec?.container?.neverPulls == true { return FeatureLevel.composeKeys }
+        let input = spec?.isAttached == true && spec?.program?.openInput == true ? FeatureLevel.steps : 0
+        let pull = spec?.container?.neverPulls == true ? FeatureLevel.composeKeys : 0
         let gateway = spec?.dockerAPI == .discover ? FeatureLevel.gateway : 0
-        let level = max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0, gateway)
+        let level = max(spec.nodeLevel, hasTemplates(spec) ? FeatureLevel.consumers : 0, gateway, input, pull)
         // Earlier nodes report no level, and tasks with earlier options run on them.
         let options = spec?.program?.optionLevel ?? 0
         return options < FeatureLevel.consumers ? level : max(level, options)

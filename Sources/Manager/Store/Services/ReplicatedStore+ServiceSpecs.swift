@@ -11,7 +11,7 @@ extension ReplicatedStore {
         guard var task = spec.task, var program = task.program else {
             throw Failure(.invalid, "TaskSpec: missing runtime")
         }
-        try TaskRules.checkTaskSpec(task)
+        try TaskRules.checkTaskSpec(task, level: at.level)
         guard at.level < FeatureLevel.steps || !task.isAttached || spec.job?.isOneOff == true else {
             throw Failure(.invalid, "only a one-off job can wait for a client's streams")
         }

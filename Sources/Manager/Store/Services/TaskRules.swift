@@ -2,7 +2,7 @@ import Model
 
 /// The rules for a task's spec: bounds, formats, and its runner's limits. The messages are Swarm's where it has them.
 enum TaskRules {
-    static func checkTaskSpec(_ task: TaskSpec) throws(Failure) {
+    static func checkTaskSpec(_ task: TaskSpec, level: UInt32 = FeatureLevel.own) throws(Failure) {
         guard let program = task.program else { throw Failure(.invalid, "TaskSpec: missing runtime") }
         if let container = task.container {
             try checkContainer(container)
@@ -27,7 +27,7 @@ enum TaskRules {
         for reference in Optional(task).files {
             try checkReaction(reference.reaction, of: "\(reference.source.kind) \(reference.name)")
         }
-        try VariableRules.checkVariables(of: program)
+        try VariableRules.checkVariables(of: program, level: level)
         try checkHealthCheck(program.health)
         for ulimit in program.ulimits { try checkUlimit(ulimit) }
         for name in program.capabilitiesAdded + program.capabilitiesDropped { try checkCapability(capability: name) }

@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Text
 
 /// Refuses a command that would give a variable a value which Linux can't pass to a program.
 ///
@@ -15,21 +16,25 @@ package struct VariableAdmission {
     }
 
     private struct Measure {
-        /// Without a final newline.
         var bytes: Int
         var hasZero: Bool
 
-        init(_ value: UnsafeRawBufferPointer) {
-            bytes = unsafe value.count - (value.last == UInt8(ascii: "\n") ? 1 : 0)
-            hasZero = unsafe value.contains(0)
+        init(_ value: SecretBox) {
+            bytes = value.count
+            hasZero = unsafe value.borrow { unsafe $0.contains(0) }
         }
     }
 
+    /// The variables that one use gives, or why it is no document.
+    private typealias Measures = Result<[(name: String, measure: Measure)], TextError>
+
     private let before: ReplicatedStore
     private let open: (Bytes, SecretID) -> SecretBox?
-    private var measures: [Source: [UInt64: Measure]] = [:]
+    private var measures: [Use: Measures] = [:]
 
     private static let advice = "give it to the task as a file"
+    private static let documentAdvice =
+        #"a flat JSON object such as {"DB_HOST": "db", "DB_PORT": 5432}; from a store, the driver's option field=*"#
 
     /// - Parameter open: opens an envelope of a secret.
     package init(_ store: ReplicatedStore, open: @escaping (Bytes, SecretID) -> SecretBox?) {
@@ -104,27 +109,34 @@ package struct VariableAdmission {
         let last = Dictionary(uses.enumerated().map { ($1.variable, $0) }) { $1 }
         var total = 0
         for (place, use) in uses.enumerated() {
-            guard let object = after.versioned(use.source), let measure = measure(use.version, of: object) else {
-                continue
-            }
-            func refusal(_ why: String, try advice: String = Self.advice) -> Failure {
+            guard let object = after.versioned(use.source) else { continue }
+            func refusal(_ role: String, _ why: String, try advice: String = Self.advice) -> Failure {
                 let isStored = before.versioned(use.source)?[version: use.version] != nil
                 return Failure(
                     .invalid,
                     "\(isStored ? "version \(use.version)" : "the new value") of \(use.source.kind) \(object.name) "
-                        + "can't be the variable \(use.variable) of service \(service.name)", why: why, try: advice)
+                        + "can't be \(role) of service \(service.name)", why: why, try: advice)
             }
-            let most = LaunchLimits.wordBytes - use.variable.utf8.count - 1
-            if !known.contains(use), measure.hasZero {
-                throw refusal(
-                    "it has a zero byte, which would end the variable", try: "encode it in base64, or \(Self.advice)")
+            let given = measures(of: use, in: object)
+            if !known.contains(use), case .failure(let error) = given {
+                throw refusal("the variables", "\(error)", try: Self.documentAdvice)
             }
-            if !known.contains(use), measure.bytes > most {
-                throw refusal("it is longer than the \(most) bytes that Linux allows this variable")
-            }
-            if last[use.variable] == place { total += LaunchRules.stackBytes(of: [use.variable]) + 1 + measure.bytes }
-            guard total <= room else {
-                throw refusal("the service's variables from secrets and configs would have more than \(room) bytes")
+            for (name, measure) in (try? given.get()) ?? [] {
+                let role = "the variable \(name)"
+                let most = LaunchLimits.wordBytes - name.utf8.count - 1
+                if !known.contains(use), measure.hasZero {
+                    throw refusal(
+                        role, "it has a zero byte, which would end the variable",
+                        try: "encode it in base64, or \(Self.advice)")
+                }
+                if !known.contains(use), measure.bytes > most {
+                    throw refusal(role, "it is longer than the \(most) bytes that Linux allows this variable")
+                }
+                if last[use.variable] == place { total += LaunchRules.stackBytes(of: [name]) + 1 + measure.bytes }
+                guard total <= room else {
+                    throw refusal(
+                        role, "the service's variables from secrets and configs would have more than \(room) bytes")
+                }
             }
         }
     }
@@ -134,15 +146,28 @@ package struct VariableAdmission {
         return min(LaunchLimits.hiddenVariablesBytes, max(0, LaunchRules.executionRoom(of: program) - taken))
     }
 
-    private mutating func measure(_ number: UInt64, of object: any Versioned) -> Measure? {
-        if let known = measures[object.source]?[number] { return known }
-        guard let version = object[version: number] else { return nil }
-        let measure: Measure? =
-            switch object.source {
-            case .secret(let id): unsafe open(version.sealed, id)?.borrow { unsafe Measure($0) }
-            case .config: unsafe version.data.withUnsafeBytes { unsafe Measure($0) }
+    private mutating func measures(of use: Use, in object: any Versioned) -> Measures {
+        if let known = measures[use] { return known }
+        guard let version = object[version: use.version], let value = value(of: version, in: use.source) else {
+            return .success([])
+        }
+        let found = Measures { () throws(TextError) in
+            guard use.variable == FileTarget.everyKey else {
+                return [(use.variable, Measure(value.withoutFinalNewline))]
             }
-        measures[object.source, default: [:]][number] = measure
-        return measure
+            // Only its node can fill in a template.
+            guard version.template == nil else { return [] }
+            return try FlatDocument(value).members.filter { FileTarget.isVariableKey($0.name) }
+                .map { ($0.name, Measure($0.value)) }
+        }
+        measures[use] = found
+        return found
+    }
+
+    private func value(of version: StoredVersion, in source: Source) -> SecretBox? {
+        switch source {
+        case .secret(let id): open(version.sealed, id)
+        case .config: SecretBox(SecretBytes(copying: version.data))
+        }
     }
 }

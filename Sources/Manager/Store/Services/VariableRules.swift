@@ -2,18 +2,19 @@ import Model
 
 /// The rules for references that name a variable.
 enum VariableRules {
-    static func checkVariables(of program: ProgramSpec) throws(Failure) {
+    static func checkVariables(of program: ProgramSpec, level: UInt32) throws(Failure) {
         let references = program.variableReferences
         guard !references.isEmpty else { return }
         let plain = Set(program.environment.map(\.variableName))
         var taken: Set<String> = []
         for (variable, reference) in references {
+            let isDocument = variable == FileTarget.everyKey && level >= FeatureLevel.documents
+            let role = isDocument ? "the service's variables" : "the variable \(variable.quoted)"
             func refusal(_ why: String, try advice: String) -> Failure {
                 Failure(
-                    .invalid, "\(reference.source.kind) \(reference.name) can't be the variable \(variable.quoted)",
-                    why: why, try: advice)
+                    .invalid, "\(reference.source.kind) \(reference.name) can't be \(role)", why: why, try: advice)
             }
-            guard FileTarget.isVariableName(variable) else {
+            guard isDocument || FileTarget.isVariableName(variable) else {
                 throw refusal(
                     "a name begins with a letter or _, and has at most \(StoreLimits.componentBytes) letters, digits, "
                         + "_, . and -", try: "a name such as DB_PASSWORD")
@@ -31,6 +32,11 @@ enum VariableRules {
                 throw refusal(
                     "the service's environment has that variable too",
                     try: "take it out of the environment, as with service update --env-rm \(variable)")
+            }
+            guard !isDocument || !taken.contains(variable) else {
+                throw refusal(
+                    "a service takes all keys of only one document", try: "join the documents, or name single variables"
+                )
             }
             guard taken.insert(variable).inserted else {
                 throw refusal("another secret or config is that variable", try: "another name")

@@ -24,7 +24,8 @@ enum ReactionFlags {
         succeeds, the files are replaced and the --on-change action runs, once for all files that changed together. A \
         command with shell syntax runs in /bin/sh. The fields verify= and on-change= of a --secret or --config \
         override these options for that file. With env=NAME, a secret or config is passed as an environment variable, \
-        and a change restarts the tasks; --verify then runs in the old task, with the new variable.
+        and a change restarts the tasks; --verify then runs in the old task, with the new variable. With env=*, each key of a \
+        flat JSON object becomes a variable.
         """
 
     /// Applies the given options, after the program's references are complete.

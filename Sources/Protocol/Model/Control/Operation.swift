@@ -357,7 +357,7 @@ extension VersionChange {
 
 extension ServiceSpec {
     fileprivate var level: UInt32? {
-        let level = max(levelOfParts ?? 0, task?.program?.optionLevel ?? 0)
+        let level = max(levelOfParts ?? 0, task?.program?.optionLevel ?? 0, task.nodeLevel)
         return level == 0 ? nil : level
     }
 
@@ -367,7 +367,6 @@ extension ServiceSpec {
         if !aliases.isEmpty || !links.isEmpty || task.container?.neverPulls == true { return FeatureLevel.composeKeys }
         if !dependencies.isEmpty || job?.isOneOff == true { return FeatureLevel.order }
         if task.dockerAPI != .unspecified || labels[DockerAPILevel.label] != nil { return FeatureLevel.gateway }
-        if self.task.nodeLevel > 0 { return self.task.nodeLevel }
         if task.container?.unpinned == true { return FeatureLevel.returns }
         let isPlain =
             job == nil && !usesDNSRoundRobin && task.ports.isEmpty && task.logging == nil

@@ -86,6 +86,8 @@ package enum FeatureLevel {
     package static let quickExits: UInt32 = 13
     /// Messages can be plain JSON, and a new leader knows which problems have returned.
     package static let laterMessages: UInt32 = 13
+    /// Each key of a JSON document can become a variable.
+    package static let documents: UInt32 = 13
     /// A stack can be stopped, started and restarted.
     package static let stoppedStacks: UInt32 = 13
     /// The rollback of a stack restores the settings of its drivers.

@@ -12,6 +12,7 @@ public struct FileTarget: Message {
     /// Permission bits; 0: the runner's default.
     public var mode: UInt32 = 0
     /// The environment variable that has the content, in place of a file; the other fields are then empty. Level 9.
+    /// `*`: each key of the content, a flat JSON object, is a variable. Level 13.
     public var variable = ""
     public var unknown = UnknownFields()
 

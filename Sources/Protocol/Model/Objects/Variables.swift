@@ -38,10 +38,10 @@ extension FileTarget {
 }
 
 extension ProgramSpec {
-    /// The names of the variables that the helper sets.
+    /// The names of the variables that the helper sets, besides a document's.
     package var hiddenVariables: [String] {
-        (secrets.compactMap(\.target) + configs.compactMap(\.target)).filter(\.isVariable).map(\.variable)
-            + variableTemplates.map(\.name)
+        (secrets.compactMap(\.target) + configs.compactMap(\.target)).filter { $0.isVariable && !$0.isDocument }
+            .map(\.variable) + variableTemplates.map(\.name)
     }
 
     /// The variables that an engine or a sandbox is given, as `NAME=value`.
@@ -72,6 +72,7 @@ extension TaskSpec? {
     /// The level that a node must have to run the task; 0: any node can.
     package var nodeLevel: UInt32 {
         guard let program = self?.program else { return 0 }
+        guard program.document == nil else { return FeatureLevel.documents }
         let reactions: [Reaction?] = files.map(\.reaction) + [program.reaction]
         let isNew =
             !program.hiddenVariables.isEmpty || reactions.contains { $0?.restart == true && $0?.verify != [] }
