@@ -77,7 +77,9 @@ struct ComposeDifferences {
             let program = service.program
             let texts = program.environment + [program.hostname] + program.mounts.flatMap { [$0.source, $0.target] }
             // Whoever names a secret or a config has meant a template.
-            return texts.contains { $0.contains("{{") && !$0.namesSecretOrConfig }
+            return texts.contains {
+                $0.replacing(OwnTemplate.braces, with: "").contains("{{") && !$0.namesSecretOrConfig
+            }
         }
     }
 

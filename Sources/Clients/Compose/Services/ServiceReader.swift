@@ -128,7 +128,8 @@ struct ServiceReader {
     }
 
     private mutating func readProgram(_ program: inout ProgramSpec) {
-        program.environment = readEnvironment()
+        let variables = readEnvironment()
+        program.environment = variables.map(keepingOwnTemplates)
         program.groups = section.texts("group_add")
         program.stopGraceMilliseconds = section.milliseconds("stop_grace_period")
         program.capabilitiesAdded = section.texts("cap_add").map { $0.uppercased() }
@@ -138,6 +139,12 @@ struct ServiceReader {
         program.dns = readDNS()
         program.health = readHealth()
         readRuntimeOptions(&program)
+    }
+
+    private func keepingOwnTemplates(in variable: String) -> String {
+        guard let escaped = OwnTemplate.escaped(variable) else { return variable }
+        report.warning(origins[variable.variableName]?.mark ?? mark, OwnTemplate.note(for: variable.variableName))
+        return escaped
     }
 
     private mutating func readUlimits() -> [Ulimit] {

@@ -44,7 +44,7 @@ struct OneOffRun {
     ) { session throws(Failure) in
         let service = try ServiceCommands.findService(session.parsed.arguments[0], session)
         var generator = SystemRandomNumberGenerator()
-        var spec = try jobSpec(from: service, suffix: TaskID(random: &generator).short.prefix(6), session.parsed)
+        var spec = try jobSpec(from: service, suffix: TaskID(random: &generator).short.prefix(6), session)
         if !(service.spec?.task).isMeantToEnd, let writer = try SecondWriter(spec, beside: service, session) {
             throw writer.refusal(try: "give another command, or scale the service to 0 first")
         }
@@ -81,9 +81,10 @@ struct OneOffRun {
 
     // MARK: - The job
 
-    static func jobSpec(from service: Service, suffix: Substring, _ parsed: Parsed<Handler>) throws(Failure)
+    static func jobSpec(from service: Service, suffix: Substring, _ session: Session) throws(Failure)
         -> ServiceSpec
     {
+        let parsed = session.parsed
         var task = service.spec?.task ?? TaskSpec()
         var program = task.program ?? ProgramSpec()
         let words = Array(parsed.arguments.dropFirst())
@@ -93,8 +94,8 @@ struct OneOffRun {
         } else if !words.isEmpty || parsed.isGiven("entrypoint") {
             program.arguments = words
         }
-        program.environment = ProgramInputs.merged(
-            program.environment, ProgramInputs.variables(parsed.list("env")), without: [])
+        let added = ProgramInputs.keepingOwnTemplates(ProgramInputs.variables(parsed.list("env")), session)
+        program.environment = ProgramInputs.merged(program.environment, added, without: [])
         program.user = parsed.text("user") ?? program.user
         program.directory = parsed.text("workdir") ?? program.directory
         program.health = task.container == nil ? nil : HealthCheck { $0.test = ["NONE"] }

@@ -1,3 +1,4 @@
+import Compose
 import Linux
 import Model
 import Text
@@ -68,6 +69,15 @@ enum ProgramInputs {
         words.compactMap { word in
             if word.contains("=") { return word }
             return environmentVariable(word).map { "\(word)=\($0)" }
+        }
+    }
+
+    /// Variables for a spec, in which a template that is meant for the program stays text.
+    static func keepingOwnTemplates(_ variables: [String], _ session: Session) -> [String] {
+        variables.map { variable in
+            guard let escaped = OwnTemplate.escaped(variable) else { return variable }
+            session.printWarning(OwnTemplate.note(for: variable.variableName))
+            return escaped
         }
     }
 

@@ -154,8 +154,9 @@ enum ServiceCreate {
     private static func program(_ session: Session) throws(Failure) -> ProgramSpec {
         let parsed = session.parsed
         var program = ProgramSpec()
-        program.environment = try ProgramInputs.environment(
+        let variables = try ProgramInputs.environment(
             files: parsed.list("env-file"), words: parsed.list("env"), warn: { session.printWarning($0) })
+        program.environment = ProgramInputs.keepingOwnTemplates(variables, session)
         program.secrets = try FileReference.parseAll(parsed.list("secret"), kind: "secret").map(\.secret)
         program.configs = try FileReference.parseAll(parsed.list("config"), kind: "config").map(\.config)
         program.groups = parsed.list("group")

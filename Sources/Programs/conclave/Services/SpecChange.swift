@@ -44,8 +44,8 @@ enum SpecChange {
             program.arguments = Array(parsed.arguments.dropFirst(2))
         }
         if let words = parsed.text("args") { program.arguments = try ShellWords.split(words, of: "args") }
-        program.environment = ProgramInputs.merged(
-            program.environment, ProgramInputs.variables(parsed.list("env-add")), without: parsed.list("env-rm"))
+        let added = ProgramInputs.keepingOwnTemplates(ProgramInputs.variables(parsed.list("env-add")), session)
+        program.environment = ProgramInputs.merged(program.environment, added, without: parsed.list("env-rm"))
         try changeFiles(&program, isContainer: task.container != nil, session)
         try changeItems(&program.mounts, by: \.target, "mount", session, MountInput.parseMount)
         try changeItems(&program.ulimits, by: \.name, "ulimit", session, ProgramInputs.ulimit)
