@@ -2,10 +2,10 @@ import Bytes
 import Compose
 import Foundation
 import Model
+import Store
 import TestSupport
 import TestTraits
 import Testing
-import Text
 import Wire
 
 /// A Compose file means what it means to Compose.
@@ -104,6 +104,11 @@ struct ComposeJudgeTests {
             do {
                 let definition = try judge.definition()
                 if let first = definition.warnings.first { noted.append("\(number): \(first.message)") }
+                // A manager refuses a service whose templates it can't fill in.
+                for program in definition.services.compactMap({ $0.task?.program }) {
+                    let placeholders = Placeholders(StoredTask(), nil, on: nil)
+                    #expect(throws: Never.self, "\(number)") { try placeholders.filled(program) }
+                }
                 if compared.contains(number) {
                     compare(definition, try #require(try judge.composeProject()), "\(number)")
                 }
@@ -143,97 +148,19 @@ struct ComposeJudgeTests {
     }
 
     private func compare(_ definition: StackDefinition, _ project: ComposeJudge.Object, _ title: String) {
-        let services = project[object: "services"]
-        #expect(definition.services.map(\.name).sorted() == services.keys.map { "shop_\($0)" }.sorted(), "\(title)")
         // The reference lists these two differences, and the first gets a note.
         let respelt = definition.warnings.filter { $0.message.contains("stays as it is written") }.map(\.message)
-        for spec in definition.services {
-            let key = String(spec.name.dropFirst(5))
-            var (ours, theirs) = (Self.facts(of: spec), Self.facts(of: services[object: key], key, in: project))
-            for name in ["command", "entrypoint"] {
-                let cut = ours[name]?.prefix { !$0.contains(where: ";&|<>".contains) } ?? []
-                if cut.count < ours[name]?.count ?? 0, theirs[name]?.starts(with: cut) == true,
-                    theirs[name]?.count ?? 0 <= cut.count + 1, theirs[name] != ours[name]
-                {
-                    theirs[name] = ours[name]
-                }
-            }
-            for name in Set(ours.keys).union(theirs.keys) where ours[name] != theirs[name] {
-                #expect(
-                    respelt.contains { $0.hasPrefix("the value of \(name.dropFirst()) ") },
-                    "\(title) \(key) \(name): \(ours[name] ?? []) and \(theirs[name] ?? [])")
-            }
+        for difference in ServiceFacts.differences(definition.services, from: project, comparesSettings: false) {
+            let isRespelt = respelt.contains { $0.hasPrefix("the value of \(difference.fact.dropFirst()) ") }
+            #expect(isRespelt || isCutByCompose(difference), "\(title) \(difference)")
         }
     }
 
-    private static func facts(of spec: ServiceSpec) -> [String: [String]] {
-        let task = spec.task ?? TaskSpec()
-        let (program, health) = (task.program ?? ProgramSpec(), task.program?.health ?? HealthCheck())
-        let (limits, reserved) = (task.limits ?? Resources(), task.reservations ?? Resources())
-        let names = task.networks.filter { !$0.aliases.isEmpty }.flatMap { joined in
-            (joined.aliases + spec.aliases).map { "\(joined.network) \($0)" }
-        }
-        let times = [
-            health.intervalMilliseconds, health.timeoutMilliseconds, health.startPeriodMilliseconds,
-            health.startIntervalMilliseconds,
-        ]
-        let facts: [String: [String]] = [
-            "image": [task.container?.image ?? ""], "entrypoint": program.command, "command": program.arguments,
-            "user": [program.user, program.directory, program.hostname], "names": Set(names).sorted(),
-            "mounts": program.mounts.filter { $0.type != .tmpfs }.map {
-                "\($0.source) \(PlaceName.normalised(path: $0.target)) \($0.readOnly)"
-            }.sorted(),
-            "ports": Set(task.ports.map { "\($0.address) \($0.published) \($0.target) \($0.protocolName)" }).sorted(),
-            "limits": [limits.memoryBytes, limits.cpuNano / 1_000_000, limits.pids, reserved.memoryBytes].map {
-                "\($0)"
-            },
-            "check": health.test + (times + [UInt64(health.retries)]).map { "\($0)" },
-        ]
-        return facts.merging(program.variables.map { ("$" + $0.key, [$0.value]) }) { first, _ in first }
-    }
-
-    private static func facts(of service: ComposeJudge.Object, _ key: String, in project: ComposeJudge.Object)
-        -> [String: [String]]
-    {
-        let (resources, health) = (service[object: "deploy"][object: "resources"], service[object: "healthcheck"])
-        func limit(_ own: String, _ kind: String, _ name: String, times factor: Double = 1) -> String {
-            "\(UInt64(max(0, (Double(service[text: own]) ?? Double(resources[object: kind][text: name]) ?? 0) * factor).rounded()))"
-        }
-        let names = service[object: "networks"].keys.flatMap { network in
-            let aliases =
-                [key, service[text: "container_name"]] + service[object: "networks"][object: network][texts: "aliases"]
-            return aliases.filter { !["", "shop_\(key)"].contains($0) }.map {
-                "\(project[object: "networks"][object: network][text: "name"]) \($0)"
-            }
-        }
-        let mounts = service[objects: "volumes"].filter { $0[text: "type"] != "tmpfs" }.map { mount in
-            let (source, target) = (mount[text: "source"], PlaceName.normalised(path: mount[text: "target"]))
-            let name =
-                source.hasPrefix("/")
-                ? PlaceName.normalised(path: source) : project[object: "volumes"][object: source][text: "name"]
-            return "\(name) \(target) \(mount["read_only"] != nil)"
-        }
-        let ports = service[objects: "ports"].map {
-            "\($0[text: "host_ip"].replacing("0.0.0.0", with: "")) \(Int($0[text: "published"]) ?? 0) \($0[text: "target"]) \($0[text: "protocol"])"
-        }
-        let times = ["interval", "timeout", "start_period", "start_interval"].map {
-            ((try? Moments.read(duration: health[text: $0])) ?? 0) / 1_000_000
-        }
-        let facts: [String: [String]] = [
-            "image": [service[text: "image"]], "entrypoint": service[texts: "entrypoint"],
-            "command": service[texts: "command"],
-            "user": ["user", "working_dir", "hostname"].map { service[text: $0] }, "names": Set(names).sorted(),
-            "mounts": mounts.sorted(), "ports": Set(ports).sorted(),
-            "limits": [
-                limit("mem_limit", "limits", "memory"), limit("cpus", "limits", "cpus", times: 1000),
-                limit("pids_limit", "limits", "pids"), limit("mem_reservation", "reservations", "memory"),
-            ],
-            "check": (health["disable"] == nil ? health[texts: "test"] : ["NONE"])
-                + (times + [Int64(health[text: "retries"]) ?? 0]).map { "\($0)" },
-        ]
-        let variables = service[object: "environment"].compactMap { name, value in
-            (value as? String).map { ("$" + name, [$0]) }
-        }
-        return facts.merging(variables) { first, _ in first }
+    private func isCutByCompose(_ difference: ServiceFacts.Difference) -> Bool {
+        guard ["command", "entrypoint"].contains(difference.fact), let ours = difference.ours,
+            let theirs = difference.theirs
+        else { return false }
+        let cut = ours.prefix { !$0.contains(where: ";&|<>".contains) }
+        return cut.count < ours.count && theirs.starts(with: cut) && theirs.count <= cut.count + 1
     }
 }

@@ -16,17 +16,22 @@ package struct StackReader {
             self.name = name
             self.text = text
         }
+
+        /// None, if the text is not YAML.
+        var documents: [YAMLNode] { (try? YAMLNode.readDocuments(text, file: name)) ?? [] }
     }
 
     package private(set) var context: StackContext
     let report = Report()
     /// What the reader was made with.
     private let given: StackContext
-    private var variableFiles: [File] = []
+    private var variableFiles: [(file: File, isFallback: Bool)] = []
     private(set) var variables: ProjectVariables
     /// The variables that each scalar of the files asks for.
     private(set) var uses: [Mark: [String]] = [:]
     private(set) var literalDefaults: [String] = []
+    /// The paths of the tags that Compose would ignore.
+    private(set) var extraTags: [String] = []
     /// Where each variable of each service is written, by the service's key.
     private(set) var origins: [String: [String: VariableOrigin]] = [:]
     /// The keys of the services whose profiles are not active.
@@ -45,9 +50,11 @@ package struct StackReader {
     }
 
     /// Adds the variables of a file such as `.env`. The environment's take precedence, and then those of later files.
-    package mutating func add(variablesOf file: File) throws(StackProblems) {
-        do { try variables.addFile(file, report) } catch { throw StackProblems(error) }
-        variableFiles.append(file)
+    ///
+    /// - Parameter isFallback: whether the earlier files take precedence instead.
+    package mutating func add(variablesOf file: File, isFallback: Bool = false) throws(StackProblems) {
+        do { try variables.addFile(file, isFallback: isFallback, report) } catch { throw StackProblems(error) }
+        variableFiles.append((file, isFallback))
         context.variables = variables.all
     }
 
@@ -56,19 +63,43 @@ package struct StackReader {
         var context = given
         change(&context)
         var reader = StackReader(context)
-        for file in variableFiles { try reader.add(variablesOf: file) }
+        for (file, isFallback) in variableFiles { try reader.add(variablesOf: file, isFallback: isFallback) }
         return reader
     }
 
     /// The files merged into one tree, with variables substituted.
     package mutating func merged(_ files: [File], interpolates: Bool = true) throws(StackProblems) -> YAMLNode {
-        var loader = FileLoader(context, report, interpolates: interpolates)
+        let (merged, emptyKeys) = try load(files, interpolates: interpolates, emptyKeysClear: false)
+        // Up to release 0.10.0, a later file could take back `replicas` or a secret's `file` with an empty key. A stack
+        // that contradicts itself unless it is read in that way stays accepted.
+        guard interpolates, !emptyKeys.isEmpty, !accepts(files, emptyKeysClear: false),
+            accepts(files, emptyKeysClear: true)
+        else { return merged }
+        for (path, mark) in emptyKeys {
+            let key = path.joined(separator: ".").printable
+            report.warning(mark, "the empty \(key) removes the earlier value, which Compose keeps; write !reset null")
+        }
+        return try load(files, interpolates: true, emptyKeysClear: true).root
+    }
+
+    private func accepts(_ files: [File], emptyKeysClear: Bool) -> Bool {
+        guard var reader = try? renewed(),
+            let loaded = try? reader.load(files, interpolates: true, emptyKeysClear: emptyKeysClear)
+        else { return false }
+        return (try? reader.defineStack(loaded.root, files)) != nil
+    }
+
+    private mutating func load(_ files: [File], interpolates: Bool, emptyKeysClear: Bool) throws(StackProblems) -> (
+        root: YAMLNode, emptyKeys: [(path: [String], mark: Mark)]
+    ) {
+        var loader = FileLoader(context, report, interpolates: interpolates, emptyKeysClear: emptyKeysClear)
         let merged: YAMLNode
         do { merged = try loader.mergeFiles(files) } catch { throw StackProblems(error) }
         report.warn(of: loader.interpolation)
         literalDefaults = loader.interpolation.literalDefaults
         (uses, context.variablesByFile) = (loader.interpolation.uses, loader.variablesByFile)
-        return merged
+        extraTags = loader.merging.extraTags
+        return (merged, loader.merging.emptyKeys)
     }
 
     /// The merged files as one file that means the same wherever it is read; `stack config` prints it.

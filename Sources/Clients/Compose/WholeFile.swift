@@ -26,29 +26,26 @@ struct WholeFile {
             }
         }
         let paths = StackPaths { path, isMount in isMount ? context.mountSource(path) : context.absolute(path) }
-        return rewritten(paths.rewritten(active), path: [])
+        return rewritten(paths.rewritten(active).passingOn(context.variables), path: [])
     }
 
     /// - Parameter path: the keys that lead to the node; a list item has the path of its list.
     private func rewritten(_ node: YAMLNode, path: [String]) -> YAMLNode {
         var node = node
         switch node.content {
-        case .scalar(let scalar): node.content = .scalar(rewritten(scalar, path, context.variables(at: node.mark)))
-        case .sequence(let items): node.content = .sequence(items.map { rewritten($0, path: path) })
+        case .scalar(let scalar): node.content = .scalar(rewritten(scalar, path))
+        case .sequence(var items):
+            // `a` and `./a` are now spelt alike, and would be read at the place of the first. The last one decides.
+            if MergeRule(path).itemKind == .variableFile {
+                items = ListItemKind.variableFile.unique(items.reversed()).reversed()
+            }
+            node.content = .sequence(items.map { rewritten($0, path: path) })
         case .mapping: return node.mappingValues { rewritten($0.value, path: path + [$0.key]) }
         }
         return node
     }
 
-    private func rewritten(_ scalar: Scalar, _ path: [String], _ variables: [String: String]) -> Scalar {
-        if path.first == "services", path.dropFirst(2).first == "environment" {
-            if path.count == 4, scalar.isNull, let value = variables[path[3]] {
-                return Scalar(Interpolation.escape(value), isPlain: false)
-            }
-            if path.count == 3, !scalar.text.contains("="), let value = variables[scalar.text] {
-                return Scalar(Interpolation.escape("\(scalar.text)=\(value)"), isPlain: false)
-            }
-        }
+    private func rewritten(_ scalar: Scalar, _ path: [String]) -> Scalar {
         if Self.isTyped(path), Self.isNumberOrTruth(scalar.text) { return Scalar(scalar.text, isPlain: true) }
         return Scalar(Interpolation.escape(scalar.text), isPlain: scalar.isPlain)
     }

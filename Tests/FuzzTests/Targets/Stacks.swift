@@ -83,6 +83,15 @@ extension FuzzTarget {
               tool: {extends: db, profiles: [a], pull_policy: never, security_opt: [no-new-privileges]}
             """, "services: {base: {image: a, volumes: [./a:/a]}}", "A: \"\\0101\" B=${A:-{x}}",
         ],
+        [
+            """
+            services: {a: {image: a, user: u, secrets: [s], tmpfs: /t, extra_hosts: ["h:1.1.1.1"], env_file: e}}
+            secrets: {s: {file: s}}
+            ---
+            services: {a: {user: , secrets: [{target: s, uid: 1}], tmpfs: ["/t/:size=1m"], extra_hosts: {h: !reset x}}}
+            """, "secrets: {s: {file: , content: c}}",
+            #"A='{{range $v := .B}}{{"}}"}}{{end}}{{/* c */}}{{.Task.ID}}{{`.`}}{{.C}}'"#,
+        ],
         ["\u{feff}services:\r\n  a: {image: !!str 1, labels: {? b : c, d: ~}}\r\n---\r\n", "", ""],
     ]
 }

@@ -19,12 +19,16 @@ final class ComposeJudge {
         try Data(text.utf8).write(to: url)
     }
 
+    /// Runs a command in the folder, with no other variables than the judge's.
+    func runInFolder(_ command: [String]) throws -> Finished {
+        try run("/usr/bin/env", ["-i", "-C", folder.path] + variables.map { "\($0.key)=\($0.value)" } + command)
+    }
+
     /// Compose's project; `nil`: Compose refuses the files.
-    func composeProject() throws -> Object? {
-        let options = variableFiles.flatMap { ["--env-file", folder.appending(path: $0).path] }
-        let command = [FetchedProgram.compose ?? "", "-p", "shop", "-f", folder.appending(path: "compose.yml").path]
-        let settings = variables.map { "\($0.key)=\($0.value)" }
-        let finished = try run("/usr/bin/env", ["-i"] + settings + command + options + ["config", "--format", "json"])
+    func composeProject(files: [String] = ["compose.yml"], options: [String] = []) throws -> Object? {
+        let named = files.flatMap { ["-f", $0] } + variableFiles.flatMap { ["--env-file", $0] }
+        let finished = try runInFolder(
+            [FetchedProgram.compose ?? "", "-p", "shop"] + named + options + ["config", "--format", "json"])
         guard finished.code == 0 else { return nil }
         // Its output is a compose file again.
         let text = Data(

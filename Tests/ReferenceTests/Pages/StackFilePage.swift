@@ -11,6 +11,7 @@ enum StackFilePage {
             [these differences](#differences-from-compose).
             """, source: "the stack reader in Sources/Clients/Compose, and the tables in Tests/ReferenceTests/Stacks")
         addRules(to: &page)
+        addMerging(to: &page)
         let uses = try StackKeyUses()
         for group in StackKeyGroup.all {
             page.addHeading(group.title)
@@ -21,7 +22,8 @@ enum StackFilePage {
         page.addHeading("Differences from Compose")
         page.addParagraph(
             "Besides the keys that are ignored or refused above, these are all that we know of. A stack's first deploy "
-                + "prints those that apply to its files, and `--notes` prints them again.")
+                + "prints those that apply to its services, and `--notes` prints them again. Of the rows about several "
+                + "files, it prints only some tags and empty keys; `stack config` shows how the files were merged.")
         page.addTable(["Subject", "Compose", "Conclave"], differences)
         SettingLabels.add(to: &page)
         return page
@@ -48,7 +50,7 @@ enum StackFilePage {
         ["An empty `command` or `entrypoint`", "clears the image's.", "keeps the image's, with a note."],
         [
             "`{{` in a variable, a host name or a mount", "keeps it.",
-            "reads a [template](../Users/Secrets/Templates.md), as Swarm does.",
+            "reads a [template](../Users/Secrets/Templates.md), as Swarm does. In a variable, [a program's own](../Users/Services/ContainerFiles.md#give-each-task-its-own-settings) stays text.",
         ],
         [
             "A service without `restart`", "leaves it stopped.",
@@ -91,6 +93,47 @@ enum StackFilePage {
             "stores it in the cluster, where only a deploy changes it.",
         ],
         ["No file in the current folder", "looks in the folders above.", "asks for `-c`."],
+        [
+            "`COMPOSE_DISABLE_ENV_FILE` in `.env` itself", "drops that file's variables.",
+            "obeys it only in your environment.",
+        ],
+        [
+            "`!reset` or `!override` on a variable, label, sysctl or host that is in a list, or that two files have merged",
+            "ignores the tag.", "obeys it.",
+        ],
+        [
+            "Such a tag on a whole service or object that the file includes, or inside the value of an `!override`",
+            "ignores the tag.", "obeys it.",
+        ],
+        ["`!override null`", "reads the text `null`.", "removes the value."],
+        [
+            "An item that repeats an earlier one exactly, after another has replaced that, as in `A=1`, `A=2`, `A=1`",
+            "may drop the repetition, in version 5.5.1.", "takes the last item.",
+        ],
+        ["The tag `!merge`, and any other unknown tag", "ignores it.", "refuses it."],
+        [
+            "A later file that publishes a port for another target", "keeps both, and can't start the container.",
+            "takes the later one, as Swarm does.",
+        ],
+        [
+            "A later mount, secret or config with the earlier target in another spelling, such as `db` for `/run/secrets/db`",
+            "may keep both, or refuse the files.", "takes the later one.",
+        ],
+        [
+            "A later mount without `type`, or a later bind mount, secret or config without `source`",
+            "refuses the files.",
+            "changes the earlier item with that target.",
+        ],
+        [
+            "A key without a value, where the earlier value would make the stack invalid", "keeps the earlier value.",
+            "lets each empty key of the stack remove its earlier value, with a note.",
+        ],
+        ["A later `ipam.config`", "merges some of its entries with the earlier ones.", "replaces the whole list."],
+        [
+            "An included file's `.env`, for `NAME:` without a value, or for `${NAME:?}` in an `env_file`",
+            "may not use it.", "uses it.",
+        ],
+        ["`depends_on` a service whose profile is not active", "refuses the files.", "ignores the dependency."],
     ]
 
     private static func addRules(to page: inout ReferencePage) {
@@ -116,14 +159,39 @@ enum StackFilePage {
 
             Values can use variables, as `$NAME` or `${NAME}`, with Compose's operators `:-`, `-`, `:?`, `?`, `:+` and `+`. Write
             `$$` for a dollar sign. Variables come from your environment, and then from the files of `--env-file`, or the file `.env`
-            next to the first stack file. Unlike Swarm, Conclave also expands variables within a default.
-
-            A later stack file is merged into the earlier files. The tag `!override` replaces an earlier value, and `!reset`
-            removes it.
+            next to the first stack file. If `COMPOSE_FILE` names the files, the current folder's `.env` comes before that one. Unlike
+            Swarm, Conclave also expands variables within a default.
 
             Each object belongs to the stack that created it. The labels `conclave.stack.namespace` and
             `com.docker.stack.namespace` record that stack, and can't be changed.
             """)
+    }
+
+    private static func addMerging(to page: inout ReferencePage) {
+        page.addHeading("Several files")
+        page.addParagraph(
+            """
+            Each file, and each YAML document in it, is merged over the files that it includes, then over the services that it
+            extends, and then over the earlier files. The tag `!reset` removes a key from all of those, and `!override` replaces
+            its value. An empty file adds nothing.
+            """)
+        page.addTable(
+            ["The later value", "Result"],
+            [
+                ["A mapping, or a list that stands for one, as in `environment`", "It is merged key by key."],
+                [
+                    "An item of `volumes`, `tmpfs`, `devices`, `secrets` or `configs`",
+                    "It replaces the whole earlier item with that target.",
+                ],
+                ["An item of `ports`", "It replaces the earlier item with that published port."],
+                ["Any other list", "Its new items are appended."],
+                [
+                    "`command`, `entrypoint`, `healthcheck.test`, `ipam.config`, a variable or a label",
+                    "It replaces the earlier value, even if it is empty.",
+                ],
+                ["`logging` with another driver", "It replaces the earlier options too."],
+                ["Any other key without a value", "The earlier value stays."],
+            ])
     }
 
     /// The keys without a description, with one row for each of the reader's reasons.

@@ -36,6 +36,9 @@ struct ComposeDifferences {
         examineLifeCycle()
         examineTexts(reader)
         examinePlaces()
+        add(
+            "!reset and !override also apply to an entry of a list, and to an included object",
+            reader.extraTags.withoutRepeats)
         let stored = (definition.secrets + definition.configs).filter {
             if case .file = $0.source { true } else { false }
         }

@@ -191,7 +191,7 @@ extension StackReader {
 
     /// The keys under the top-level `secrets` of these files themselves.
     package static func declaredSecretKeys(in files: [File]) -> Set<String> {
-        let roots = files.compactMap { try? YAMLNode.read($0.text, file: $0.name) }
+        let roots = files.flatMap(\.documents)
         return Set(roots.flatMap { $0["secrets"]?.pairs ?? [] }.map(\.key))
     }
 }

@@ -97,13 +97,17 @@ package struct SecuredStack {
     private func addingEntries(
         to files: [StackReader.File], _ texts: VariableTexts, _ edits: StackEdits
     ) -> [StackReader.File]? {
-        let roots = files.compactMap { try? YAMLNode.read($0.text, file: $0.name) }
+        let roots = files.enumerated().flatMap { place, file in file.documents.map { (place: place, root: $0) } }
         var editors = files.compactMap { YAMLEditor($0.text) }
-        guard roots.count == files.count, editors.count == files.count else { return nil }
+        // A new top-level key goes to the end of its file, and so into that file's last document.
+        guard let home = roots.last(where: { $0.place == roots[0].place }), editors.count == files.count else {
+            return nil
+        }
         for spec in found.definition.services {
             let key = found.key(of: spec)
-            guard let secrets = edits.needs[key], let place = roots.lastIndex(where: { $0["services"]?[key] != nil }),
-                let service = roots[place]["services"]?.pair(key), !service.value.mark.precedes(service.mark)
+            guard let secrets = edits.needs[key],
+                let (place, root) = roots.last(where: { $0.root["services"]?[key] != nil }),
+                let service = root["services"]?.pair(key), !service.value.mark.precedes(service.mark)
             else { continue }
             var overrides: [VariableTexts.Override] = []
             for override in texts.overrides[key] ?? [] {
@@ -131,13 +135,13 @@ package struct SecuredStack {
                         Addition(key: "deploy", inList: false, entries: ["update_config: {order: start-first}"]))
                 }
             }
-            Self.add(additions, to: service, roots[place], &editors[place])
+            Self.add(additions, to: service, root, &editors[place])
         }
         let declarations = edits.declarations
-        if let declared = roots[0].pair("secrets") {
-            editors[0].append(declarations, inList: false, to: declared)
+        if let declared = home.root.pair("secrets") {
+            editors[home.place].append(declarations, inList: false, to: declared)
         } else {
-            editors[0].addKey("secrets", declarations, inList: false, to: nil, in: roots[0])
+            editors[home.place].addKey("secrets", declarations, inList: false, to: nil, in: home.root)
         }
         return zip(files, editors).map { StackReader.File(name: $0.name, text: $1.text) }
     }
@@ -217,8 +221,8 @@ package struct SecuredStack {
     /// Finds the values that every service overrides, and that the new files therefore still have.
     private mutating func findUnusedValues() {
         let used = Set(found.reader.origins.values.flatMap(\.values).map(\.mark))
-        for file in found.files {
-            (try? YAMLNode.read(file.text, file: file.name))?.forEachScalar { node, path in
+        for document in found.files.flatMap(\.documents) {
+            document.forEachScalar { node, path in
                 guard let text = node.text, !used.contains(node.mark),
                     path.first?.hasPrefix("x-") == true || path.contains("environment"), !text.contains("$")
                 else { return }

@@ -69,8 +69,8 @@ package struct StackCredentials {
         (self.files, self.reader, self.also) = (files, reader, also)
         let prefix = reader.context.stack.count + 1
         databases = definition.services.compactMap { StackDatabase($0, key: String($0.name.dropFirst(prefix))) }
-        for file in files {
-            (try? YAMLNode.read(file.text, file: file.name))?.forEachScalar { node, _ in scalars[node.mark] = node }
+        for document in files.flatMap(\.documents) {
+            document.forEachScalar { node, _ in scalars[node.mark] = node }
         }
         if case .mapping(let declared)? = merged["secrets"]?.content {
             takenKeys = Set(declared.pairs.map { $0.key.lowercased() })

@@ -80,8 +80,8 @@ struct VariableTexts {
     /// The keys that lead to the place where each scalar is written. An anchor comes before its aliases.
     private static func homes(in files: [StackReader.File]) -> [Mark: [String]] {
         var homes: [Mark: [String]] = [:]
-        for file in files {
-            (try? YAMLNode.read(file.text, file: file.name))?.forEachScalar { node, path in
+        for document in files.flatMap(\.documents) {
+            document.forEachScalar { node, path in
                 if homes[node.mark] == nil { homes[node.mark] = path }
             }
         }

@@ -16,9 +16,6 @@ extension ServiceReader {
                 mounts.append(mount)
             }
         }
-        // As in Compose, the last mount at a target counts.
-        let last = Dictionary(zip(mounts.map(\.target), mounts.indices), uniquingKeysWith: max)
-        mounts = mounts.indices.filter { last[mounts[$0].target] == $0 }.map { mounts[$0] }
         for item in section.oneOrMore("tmpfs") {
             if let text = Section.text(item, section.name("tmpfs"), report) {
                 mounts.append(tmpfsMount(text, item.mark))

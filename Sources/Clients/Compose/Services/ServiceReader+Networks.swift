@@ -105,14 +105,19 @@ extension ServiceReader {
 // MARK: - Ports
 
 extension ServiceReader {
-    /// The published ports, with ranges expanded; a port that is written twice counts once.
+    /// The published ports, with ranges expanded; of a port that is written twice, the later mode counts.
     mutating func readPorts() -> [PortConfig] {
         var ports: [PortConfig] = []
-        var seen: Set<String> = []
+        var places: [String: Int] = [:]
         for (index, item) in section.items("ports").enumerated() {
-            for port in Self.ports(item, section.name("ports[\(index)]"), report)
-            where seen.insert("\(port.publishedText) \(port.target) \(port.isHostMode)").inserted {
-                ports.append(port)
+            for port in Self.ports(item, section.name("ports[\(index)]"), report) {
+                let identity = "\(port.publishedText) \(port.target)"
+                guard let place = places[identity] else {
+                    places[identity] = ports.count
+                    ports.append(port)
+                    continue
+                }
+                if ports[place].isHostMode != port.isHostMode { ports[place] = port }
             }
             guard ports.count <= StoreLimits.ports else {
                 report.error(item.mark, "\(section.path) has more than \(StoreLimits.ports) ports")

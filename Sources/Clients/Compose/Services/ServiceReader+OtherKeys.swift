@@ -45,6 +45,7 @@ extension ServiceReader {
             "cpu_rt_period": limits, "cpu_rt_runtime": limits, "blkio_config": limits,
             "annotations": "the container engine does not use them",
             "provider": "a service is either a container or a host program",
+            "pre_start": "use a job, and depends_on with service_completed_successfully",
             "post_start": "run the command from the service's own program",
             "pre_stop": "run the command from the service's own program", "use_api_socket": isolation,
         ])

@@ -15,7 +15,7 @@ extension ServiceReader {
     mutating func readEnvironment() -> [String] {
         let written = writtenVariables()
         let own = section.pairs("environment").map { name, value in
-            (name: name, value: value ?? written[name].flatMap { context.variables(at: $0.mark)[name] })
+            (name: name, value: value ?? context.variables[name])
         }
         let known = Dictionary(own.compactMap { name, value in value.map { (name, $0) } }) { _, last in last }
         var (order, values) = ([String](), [String: String]())
@@ -26,7 +26,7 @@ extension ServiceReader {
         let files = section.oneOrMore("env_file")
         for item in files {
             for variable in fileVariables(item, own: known, earlier: values) {
-                guard let value = variable.value ?? context.variables(at: item.mark)[variable.name] else { continue }
+                guard let value = variable.value ?? context.variables[variable.name] else { continue }
                 set(variable.name, value, from: .envFile(variable.mark))
             }
         }
@@ -76,10 +76,17 @@ extension ServiceReader {
         guard let path else { return [] }
         switch context.text(context.absolute(path)) {
         case .success(let text):
+            func read(with variables: [String: String]) throws(ComposeError) -> VariableFile {
+                try VariableFile(
+                    text, name: path, variables: variables.merging(own) { first, _ in first }, earlier: earlier,
+                    omitting: context.omitted, format: format == "raw" ? .raw : .envFile)
+            }
             do throws(ComposeError) {
-                let file = try VariableFile(
-                    text, name: path, variables: context.variables(at: item.mark).merging(own) { first, _ in first },
-                    earlier: earlier, omitting: context.omitted, format: format == "raw" ? .raw : .envFile)
+                // Compose does not offer an included file's `.env` here. A file that requires one of its variables gets it.
+                let file: VariableFile
+                do { file = try read(with: context.variables) } catch {
+                    file = try read(with: context.variables(at: item.mark))
+                }
                 report.warn(of: file)
                 return file.variables
             } catch {

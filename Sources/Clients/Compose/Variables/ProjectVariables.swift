@@ -17,11 +17,13 @@ struct ProjectVariables {
     /// Where the files set the variables that the environment lacks.
     var marks: [String: Mark] { places.filter { outer[$0.key] == nil } }
 
-    /// A later file overrides an earlier one.
-    mutating func addFile(_ file: StackReader.File, _ report: Report) throws(ComposeError) {
-        let read = try VariableFile(file.text, name: file.name, variables: outer, earlier: own, omitting: omitted)
+    /// A later file overrides an earlier one, unless it is a fallback: to that, the earlier files are like the environment.
+    mutating func addFile(_ file: StackReader.File, isFallback: Bool = false, _ report: Report) throws(ComposeError) {
+        let fixed = isFallback ? own : [:]
+        let read = try VariableFile(
+            file.text, name: file.name, variables: isFallback ? all : outer, earlier: own, omitting: omitted)
         report.warn(of: read)
-        for variable in read.variables where variable.value != nil {
+        for variable in read.variables where variable.value != nil && fixed[variable.name] == nil {
             (own[variable.name], places[variable.name]) = (variable.value, variable.mark)
         }
     }

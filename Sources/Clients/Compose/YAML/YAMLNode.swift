@@ -46,6 +46,8 @@ package struct YAMLNode: Hashable, Sendable {
 
     package var isScalar: Bool { if case .scalar = content { true } else { false } }
 
+    var isNull: Bool { if case .scalar(let scalar) = content { scalar.isNull } else { false } }
+
     /// A scalar's text; `nil` for a list or a mapping.
     var text: String? { if case .scalar(let scalar) = content { scalar.text } else { nil } }
 

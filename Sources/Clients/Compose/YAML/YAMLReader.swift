@@ -11,6 +11,8 @@ package enum YAMLLimits {
     package static let nodes = 200_000
     /// Bytes of all scalars, including those that aliases repeat; checked again after variables are substituted.
     package static let text = 16 << 20
+    /// Documents in one text. Merging one costs as much as all before it.
+    package static let documents = 64
 }
 
 extension YAMLNode {
@@ -21,11 +23,18 @@ extension YAMLNode {
     /// - Parameter file: the name of the text in errors.
     /// - Throws: the position and the reason.
     package static func read(_ text: [UInt8], file: String) throws(ComposeError) -> YAMLNode? {
+        try readDocuments(text, file: file, atMost: 1).first
+    }
+
+    /// Reads the documents of a text, without the empty ones.
+    package static func readDocuments(_ text: [UInt8], file: String, atMost most: Int = YAMLLimits.documents)
+        throws(ComposeError) -> [YAMLNode]
+    {
         guard text.count <= YAMLLimits.bytes else {
             throw ComposeError(Mark(file, line: 1, column: 1), "the file has more than \(YAMLLimits.bytes) bytes")
         }
         var reader = YAMLReader(file: file, text: text)
-        return try reader.readDocument()
+        return try reader.readDocuments(atMost: most)
     }
 }
 
@@ -47,8 +56,8 @@ private struct YAMLReader {
         self.text = text
     }
 
-    mutating func readDocument() throws(ComposeError) -> YAMLNode? {
-        guard !text.isEmpty else { return nil }
+    mutating func readDocuments(atMost most: Int) throws(ComposeError) -> [YAMLNode] {
+        guard !text.isEmpty else { return [] }
         guard unsafe yaml_parser_initialize(&parser) == 1 else {
             throw ComposeError(Mark(file, line: 1, column: 1), "not enough memory to parse the file")
         }
@@ -56,7 +65,7 @@ private struct YAMLReader {
         let text = text
         return try unsafe text.withUnsafeBufferPointer { (bytes) throws(ComposeError) in
             unsafe yaml_parser_set_input_string(&parser, bytes.baseAddress, bytes.count)
-            return try document()
+            return try documents(atMost: most)
         }
     }
 
@@ -154,8 +163,8 @@ private struct YAMLReader {
 
     // MARK: The tree
 
-    private mutating func document() throws(ComposeError) -> YAMLNode? {
-        var found: YAMLNode?
+    private mutating func documents(atMost most: Int) throws(ComposeError) -> [YAMLNode] {
+        var found: [YAMLNode] = []
         while true {
             let (event, mark) = try nextEvent()
             switch event {
@@ -163,9 +172,12 @@ private struct YAMLReader {
             case .start:
                 let (first, location) = try nextEvent()
                 let node = try node(first, location, depth: 0)
-                if case .scalar(let scalar) = node.content, scalar.isNull { continue }
-                guard found == nil else { throw ComposeError(mark, "a file can contain only one YAML document") }
-                found = node
+                if node.isNull { continue }
+                guard found.count < most else {
+                    let allowed = most == 1 ? "one YAML document" : "\(most) YAML documents"
+                    throw ComposeError(mark, "a file can contain only \(allowed)")
+                }
+                found.append(node)
             default: continue
             }
         }

@@ -105,6 +105,7 @@ struct StackDeployment {
             session.printNote("Stack \(stack.printable) was deployed; what changed can't be shown")
         }
         changes?.removals.forEach(session.printWarning)
+        noteInactiveServices()
         return rollouts.filter { $0 != .none }
     }
 
@@ -119,6 +120,13 @@ struct StackDeployment {
                     try: "if \(spec.name) replaces it: conclave service scale \(left.name)=0, then deploy with --prune")
             }
         }
+    }
+
+    /// Every deploy says this: the files are the same whether or not somebody has forgotten a profile.
+    private func noteInactiveServices() {
+        guard !definition.inactiveServices.isEmpty else { return }
+        let names = definition.inactiveServices.joined(separator: ", ")
+        session.printNote("Left out, since their profiles are not active: \(names.printable); --profile adds them")
     }
 
     private func swarmNetworks() throws(Failure) -> SwarmNetworks {
@@ -216,6 +224,7 @@ struct StackDeployment {
         try swarmNetworks().refuseAny()
         try uploadStack()
         changes?.removals.forEach(session.printWarning)
+        noteInactiveServices()
         return try upload.previewPieces(fields: changes?.fields ?? [:])
     }
 

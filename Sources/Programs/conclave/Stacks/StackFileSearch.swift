@@ -17,7 +17,7 @@ struct StackFileSearch {
 
     /// - Parameter variables: those of the environment and the current folder's `.env`.
     init(variables: [String: String]) throws(Failure) {
-        let separator = variables["COMPOSE_PATH_SEPARATOR"]?.first ?? ":"
+        let separator = variables["COMPOSE_PATH_SEPARATOR"].flatMap { $0.isEmpty ? nil : $0 } ?? ":"
         let listed = (variables["COMPOSE_FILE"] ?? "").split(separator: separator).map(String.init)
         guard listed.isEmpty else {
             originals = listed

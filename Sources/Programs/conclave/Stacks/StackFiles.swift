@@ -20,7 +20,7 @@ struct StackFiles {
     let files: [StackReader.File]
     /// It has read the variable files, and no stack file.
     private(set) var reader: StackReader
-    /// The `.env` and the stack files are in it.
+    /// The first stack file is in it.
     let folder: String
     /// Says which files were read without being named.
     private(set) var notes: [String] = []
@@ -34,8 +34,10 @@ struct StackFiles {
         var context = StackContext(
             stack: stack, variables: Self.variables(), ignoresUnsupported: ignoresUnsupported,
             folder: try Self.folder(of: "-"), text: Self.text)
+        // The current folder's `.env` may name the files, and then it counts beside the one in their folder.
+        let searched = paths.isEmpty ? [context.folder] : []
         if paths.isEmpty {
-            let here = try Self.readVariables(context, below: ".", session).reader
+            let here = try Self.readVariables(context, in: searched, session).reader
             let search = try StackFileSearch(variables: here.context.variables)
             paths = try takesSecureCopies ? search.choosePaths(for: here.context, session) : search.ownPaths()
             context.isForCompose = true
@@ -54,9 +56,12 @@ struct StackFiles {
         context.folder = folder
         context.mountFolder = try Self.givenFolder(session)
         if session.parsed.isGiven("profile") { context.profiles = session.parsed.list("profile") }
-        let read = try Self.readVariables(context, below: folder, session)
+        let isSearched = searched.contains(context.absolute("."))
+        let read = try Self.readVariables(context, in: isSearched ? searched : searched + [folder], session)
         reader = read.reader
-        if let path = read.dotEnv { notes.append("Reading variables from \(path.printable)") }
+        if !read.dotEnvs.isEmpty {
+            notes.append("Reading variables from \(read.dotEnvs.joined(separator: " and ").printable)")
+        }
     }
 
     /// The stack that the files describe.
@@ -100,21 +105,25 @@ struct StackFiles {
         return (named + others + ignore).joined() + reader.context.stack.printable
     }
 
-    /// Reads the files of `--env-file`, or else the folder's `.env`, as `docker compose` does.
-    private static func readVariables(_ context: StackContext, below folder: String, _ session: Session) throws(Failure)
-        -> (reader: StackReader, dotEnv: String?)
+    /// Reads the files of `--env-file`, or else each folder's `.env`, as `docker compose` does.
+    ///
+    /// - Parameter folders: an earlier one's variables take precedence.
+    private static func readVariables(_ context: StackContext, in folders: [String], _ session: Session) throws(Failure)
+        -> (reader: StackReader, dotEnvs: [String])
     {
         var (reader, named) = (StackReader(context), session.parsed.list("env-file"))
         if named.isEmpty {
             named = (context.variables["COMPOSE_ENV_FILES"] ?? "").split(separator: ",").map(String.init)
         }
-        let isOff = ["1", "true"].contains(context.variables["COMPOSE_DISABLE_ENV_FILE"]?.lowercased())
-        let dotEnv = named.isEmpty && !isOff && context.hasFile("\(folder)/.env") ? "\(folder)/.env" : nil
-        for path in dotEnv.map({ [$0] }) ?? named {
+        let isOff = ["1", "t", "true"].contains(context.variables["COMPOSE_DISABLE_ENV_FILE"]?.lowercased())
+        let dotEnvs = named.isEmpty && !isOff ? folders.map { "\($0)/.env" }.filter(context.hasFile) : []
+        for path in named + dotEnvs {
             let file = StackReader.File(name: path, text: try ValueInput.text(path, limit: YAMLLimits.bytes))
-            do { try reader.add(variablesOf: file) } catch { throw failure(error, "the variables can't be read") }
+            do { try reader.add(variablesOf: file, isFallback: named.isEmpty) } catch {
+                throw failure(error, "the variables can't be read")
+            }
         }
-        return (reader, dotEnv)
+        return (reader, dotEnvs)
     }
 
     private static func givenFolder(_ session: Session) throws(Failure) -> String? {

@@ -13,9 +13,13 @@ struct FileLoader {
         var variables: [String: String]
     }
 
-    private struct Loaded {
+    /// One YAML document of a file.
+    private struct Document {
         var name: String
         var root: YAMLNode
+        /// The tree with its tags, which apply to all that the document is merged over: the files that it includes, the
+        /// services that it extends, and the earlier files.
+        var tagged: YAMLNode
         var scope: Scope
     }
 
@@ -23,12 +27,13 @@ struct FileLoader {
     private let report: Report
     private let interpolates: Bool
     private(set) var interpolation: Interpolation
+    private(set) var merging: Merging
     /// The variables of the files that are included or extended, by their names.
     private(set) var variablesByFile: [String: [String: String]] = [:]
     /// The files and services that are being read, outermost first.
     private var chain: [String] = []
     /// Of the file whose `extends` are being resolved: the other files, and the finished services.
-    private var (bases, extended) = ([String: Loaded](), [String: YAMLNode]())
+    private var (bases, extended) = ([String: Document](), [String: YAMLNode]())
     private var (reads, nodes, bytes) = (0, 0, 0)
 
     /// Files that each include the next one twice would otherwise be read for ever.
@@ -36,58 +41,88 @@ struct FileLoader {
     private static let includedKeys: Set = ["services", "networks", "volumes", "secrets", "configs", "models"]
 
     /// - Parameter interpolates: `false` also leaves `include` and `extends` as they are, since they may have variables.
-    init(_ context: StackContext, _ report: Report, interpolates: Bool) {
+    init(_ context: StackContext, _ report: Report, interpolates: Bool, emptyKeysClear: Bool) {
         (self.context, self.report, self.interpolates) = (context, report, interpolates)
+        merging = Merging(emptyKeysClear: emptyKeysClear)
         interpolation = Interpolation(context.variables)
         interpolation.comparesDefaults = true
     }
 
     mutating func mergeFiles(_ files: [File]) throws(ComposeError) -> YAMLNode {
-        try mergeFiles(files, Scope(variables: context.variables))
-    }
-
-    private mutating func mergeFiles(_ files: [File], _ scope: Scope) throws(ComposeError) -> YAMLNode {
-        var merged: YAMLNode?
-        for file in files {
-            let loaded = try parse(file, scope)
-            var layers = [loaded.root]
-            if interpolates {
-                let own = try resolveExtends(in: loaded).keepingKeys { $0 != "include" }
-                // An earlier include wins over a later one, and the file itself over both.
-                layers = try readIncludes(of: loaded).reversed() + [own]
-            }
-            for layer in layers {
-                if let merged { Merging.warnOfSecondTargets(merged, layer, report) }
-                merged = merged.map { Merging.merge($0, layer) } ?? Merging.cleared(layer)
-            }
+        guard let first = files.first else { preconditionFailure("a stack has no file") }
+        guard let merged = try mergeFiles(files, Scope(variables: context.variables)) else {
+            throw ComposeError(Mark(first.name, line: 1, column: 1), "the file is empty")
         }
-        guard let merged else { preconditionFailure("a stack has no file") }
         return merged
     }
 
-    private mutating func parse(_ file: File, _ scope: Scope) throws(ComposeError) -> Loaded {
-        guard var root = try YAMLNode.read(file.text, file: file.name) else {
-            throw ComposeError(Mark(file.name, line: 1, column: 1), "the file is empty")
+    /// - Returns: `nil`: all of the files are empty.
+    private mutating func mergeFiles(_ files: [File], _ scope: Scope) throws(ComposeError) -> YAMLNode? {
+        var merged: YAMLNode?
+        for file in files {
+            for var document in try parse(file, scope) {
+                if interpolates {
+                    // A service may extend an included one.
+                    document.root = try addIncludes(to: document)
+                    document.root = try resolveExtends(in: document)
+                }
+                merged = merge(document, over: merged)
+            }
         }
-        guard case .mapping = root.content else { throw ComposeError(root.mark, "a stack file must be a mapping") }
-        if !chain.isEmpty {
-            try countCopy(of: root, at: root.mark)
-            variablesByFile[file.name] = scope.variables
+        return merged
+    }
+
+    private mutating func merge(_ document: Document, over earlier: YAMLNode?) -> YAMLNode {
+        guard let earlier else { return document.root }
+        let base = merging.removeTagged(document.tagged, from: earlier)
+        Merging.warnOfSecondTargets(base, document.root, report)
+        return merging.merge(base, document.root)
+    }
+
+    private mutating func parse(_ file: File, _ scope: Scope) throws(ComposeError) -> [Document] {
+        var documents: [Document] = []
+        for var root in try YAMLNode.readDocuments(file.text, file: file.name) {
+            guard case .mapping = root.content else { throw ComposeError(root.mark, "a stack file must be a mapping") }
+            if !chain.isEmpty {
+                try countCopy(of: root, at: root.mark)
+                variablesByFile[file.name] = scope.variables
+            }
+            if interpolates { root = try substituteVariables(in: root, scope) }
+            if !chain.isEmpty { root = Self.rewritingPaths(of: root, from: scope.folder) }
+            documents.append(Document(name: file.name, root: Merging.resolved(root), tagged: root, scope: scope))
         }
+        return documents
+    }
+
+    private mutating func substituteVariables(in root: YAMLNode, _ scope: Scope) throws(ComposeError) -> YAMLNode {
         interpolation.variables = scope.variables
         // Compose would cut such a hash short, so a file that was written for Swarm keeps it.
         let hasDeploy = root["services"]?.pairs.contains { $0.value["deploy"] != nil } == true
         interpolation.keepsHashes = hasDeploy && root["version"]?.text?.hasPrefix("3") == true
-        if interpolates { root = try interpolation.substituteVariables(to: root) }
-        if scope.folder != "." {
-            root = StackPaths { path, _ in StackPaths.joined(scope.folder, path) }.rewritten(root)
+        return try interpolation.substituteVariables(to: root)
+    }
+
+    /// Two items of `env_file` are the same if they are spelt alike, so a path is spelt as Compose would: without `./`.
+    private static func rewritingPaths(of root: YAMLNode, from folder: String) -> YAMLNode {
+        let paths = StackPaths { path, isMount in
+            let joined = StackPaths.joined(folder, path)
+            return isMount || joined == "./" ? joined : String(joined.trimmingPrefix("./"))
         }
-        return Loaded(name: file.name, root: root, scope: scope)
+        return paths.rewritten(root)
     }
 
     // MARK: - include
 
-    private mutating func readIncludes(of file: Loaded) throws(ComposeError) -> [YAMLNode] {
+    /// An earlier include wins over a later one, and the document itself over both.
+    private mutating func addIncludes(to document: Document) throws(ComposeError) -> YAMLNode {
+        var root = document.root.keepingKeys { $0 != "include" }
+        for included in try readIncludes(of: document) {
+            root = merging.merge(merging.removeTagged(document.tagged, from: included, isIncluded: true), root)
+        }
+        return root
+    }
+
+    private mutating func readIncludes(of file: Document) throws(ComposeError) -> [YAMLNode] {
         guard var top = Section(file.root, path: "", report: report) else { return [] }
         var layers: [YAMLNode] = []
         for item in top.items("include") {
@@ -105,7 +140,9 @@ struct FileLoader {
             scope.folder = folder.map { StackPaths.joined(file.scope.folder, $0) } ?? Self.folder(of: first.name)
             scope.variables = try readVariables(variableFiles, for: scope, from: file.scope, at: item.mark)
             try enter(files.map(\.name).joined(separator: " with "), for: "include", at: item.mark)
-            layers.append(try mergeFiles(files, scope).keepingKeys(Self.includedKeys.contains))
+            if let merged = try mergeFiles(files, scope) {
+                layers.append(merged.keepingKeys(Self.includedKeys.contains).passingOn(scope.variables))
+            }
             chain.removeLast()
         }
         return layers
@@ -127,7 +164,7 @@ struct FileLoader {
 
     // MARK: - extends
 
-    private mutating func resolveExtends(in file: Loaded) throws(ComposeError) -> YAMLNode {
+    private mutating func resolveExtends(in file: Document) throws(ComposeError) -> YAMLNode {
         (bases, extended) = ([:], [:])
         return try file.root.mappingValues { (top) throws(ComposeError) in
             guard top.key == "services" else { return top.value }
@@ -137,7 +174,7 @@ struct FileLoader {
         }
     }
 
-    private mutating func extend(_ service: YAMLNode, named name: String, in file: Loaded) throws(ComposeError)
+    private mutating func extend(_ service: YAMLNode, named name: String, in file: Document) throws(ComposeError)
         -> YAMLNode
     {
         guard let given = service["extends"] else { return service }
@@ -158,24 +195,35 @@ struct FileLoader {
         guard let found = other.root["services"]?[baseName] else {
             throw ComposeError(given.mark, "\(key): \(other.name.printable) has no service '\(baseName.printable)'")
         }
-        let base = Merging.cleared(try extend(found, named: baseName, in: other))
+        var base = try extend(found, named: baseName, in: other)
         chain.removeLast()
         try countCopy(of: base, at: given.mark)
-        var whole = Merging.merge(base, own, path: ["services", name])
+        if let tagged = file.tagged["services"]?[name] {
+            base = merging.removeTagged(tagged, from: base, path: ["services", name])
+        }
+        var whole = merging.merge(base, own, path: ["services", name])
         whole.mark = service.mark
         extended[title] = whole
         return whole
     }
 
-    private mutating func readBase(_ path: String, of file: Loaded, for key: String, at mark: Mark) throws(ComposeError)
-        -> Loaded
+    /// The documents of an extended file as one. As in Compose, its `include` is not read.
+    private mutating func readBase(_ path: String, of file: Document, for key: String, at mark: Mark)
+        throws(ComposeError)
+        -> Document
     {
         let place = StackPaths.joined(file.scope.folder, path)
         if let known = bases[place] { return known }
         let text = try read(path, from: file.scope, for: key, at: mark)
-        let loaded = try parse(text, Scope(folder: Self.folder(of: text.name), variables: file.scope.variables))
-        bases[place] = loaded
-        return loaded
+        var merged: Document?
+        for var document in try parse(text, Scope(folder: Self.folder(of: text.name), variables: file.scope.variables))
+        {
+            document.root = merge(document, over: merged?.root)
+            merged = document
+        }
+        guard let merged else { throw ComposeError(mark, "\(key): \(text.name.printable) is empty") }
+        bases[place] = merged
+        return merged
     }
 
     // MARK: - Other files
