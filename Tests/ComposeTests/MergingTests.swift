@@ -138,7 +138,8 @@ struct MergingTests {
     }
 
     @Test(arguments: [("a", "A=b"), ("./a", "A=a")])
-    func `a repeated env_file keeps its place if it is spelt alike, also in the merged file`(path: String, got: String) {
+    func `a repeated env_file keeps its place if it is spelt alike, also in the merged file`(path: String, got: String)
+    {
         let others = ["/srv/a": "A=a", "/srv/b": "A=b"]
         let read = ReadStack(Self.stack("env_file: [a, b]"), Self.stack("env_file: \(path)"), others: others)
         #expect(read.program.environment == [got] && ReadStack(read.whole, others: others).service == read.service)
