@@ -3,8 +3,9 @@
 import http.server
 import json
 import threading
+from types import SimpleNamespace
 
-from support import AWAY, AWKWARD, Case, stand_in
+from support import AWAY, AWKWARD, NOT_YET, Case, stand_in
 
 VALUE = json.dumps({"data": {"data": {"word": "hunter2"}, "metadata": {}}})
 
@@ -16,6 +17,8 @@ class StandIn(http.server.BaseHTTPRequestHandler):
         status, body, missing = self.server.answer
         self.send_response(status)
         self.send_header("Location", "/elsewhere")
+        if status == 429:
+            self.send_header("Retry-After", "900")
         self.send_header("Content-Length", len(body) + missing)
         self.end_headers()
         self.wfile.write(body.encode())
@@ -59,6 +62,11 @@ class Inputs(Case):
             self.server.answer = answer
             self.refused(words, code=AWAY if words == "can't be reached" else 1)
         self.assertNotIn("/elsewhere", dict(self.server.requests))
+
+    def test_a_check_passes_retry_after_on(self):
+        self.server.answer = (429, json.dumps({"errors": []}), 0)
+        result = self.refused("limits the rate", "check", SimpleNamespace(value="earlier"), code=NOT_YET)
+        self.assertEqual((result.rest, len(self.server.requests)), ("900", 1))
 
     def test_a_server_adds_no_line_to_the_configuration_of_curl(self):
         self.server.answer = (200, json.dumps({"auth": {"client_token": "a\nverbose"}}), 0)

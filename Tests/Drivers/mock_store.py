@@ -3,13 +3,16 @@
 
 mock_store.py ADDRESS PORT
 
-A PUT to /value changes the value, and one to /life the seconds that a login to ECR lasts.
+A PUT to /value changes the value, and one to /life the seconds that a login to ECR lasts. One to /name renames the
+secret in AWS, one to /token changes Infisical's client secret, and one to /quota makes Infisical pause once, for two
+seconds, after so many logins. /count/refused and /count/limited say how many logins have failed.
 """
 
 import base64
 import http.server
 import json
 import sys
+import threading
 import time
 
 TOKEN, SESSION = "store-token", "given-for-a-while"
@@ -21,6 +24,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.command == "PUT":
             self.server.state[self.path] = self.body.decode()
             return self.send(200, {})
+        if self.path.startswith("/count/"):
+            return self.send(200, self.server.logins.count(self.path.removeprefix("/count/")))
         self.server.requests.append(self)
         return self.send(*(self.server.script.pop(0) if self.server.script else self.answer()))
 
@@ -32,12 +37,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
             end = time.time() + int(self.server.state["/life"])
             login = {"authorizationToken": base64.b64encode(f"AWS:{value}".encode()).decode(), "expiresAt": end}
             return 200, {
-                "secretsmanager.GetSecretValue": {"Name": "shop", "SecretString": value},
+                "secretsmanager.GetSecretValue": {"Name": self.server.state["/name"], "SecretString": value},
                 "AmazonSSM.GetParameter": {"Parameter": {"Value": value}},
                 "AmazonEC2ContainerRegistry_V20150921.GetAuthorizationToken": {"authorizationData": [login]},
             }[target]
         if self.path == "/api/v1/auth/universal-auth/login":
-            return (200, {"accessToken": SESSION}) if json.loads(self.body).get("clientSecret") == TOKEN else (401, {})
+            return self.log_in()
         if bearer != f"Bearer {SESSION if self.path.startswith('/api/') else TOKEN}":
             return 401, {}
         fields = [{"label": "username", "value": "ann"}, {"label": "password", "value": value}]
@@ -48,6 +53,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
             "/api/v4/secrets/API_KEY?": {"secret": {"secretKey": "API_KEY", "secretValue": value}},
         }
         return next(((200, body) for start, body in answers.items() if self.path.startswith(start)), (404, {}))
+
+    def log_in(self):
+        server = self.server
+        with server.lock:
+            if json.loads(self.body).get("clientSecret") != server.state["/token"]:
+                server.logins.append("refused")
+                return 401, {}
+            if server.state["/quota"] == str(server.logins.count("accepted")):
+                server.state["/quota"], server.paused_until = "", time.monotonic() + 2
+            if time.monotonic() < server.paused_until:
+                server.logins.append("limited")
+                return 429, {}, {"Retry-After": 2}
+            server.logins.append("accepted")
+            return 200, {"accessToken": SESSION}
 
     def send(self, status, body, headers=None):
         data = body if isinstance(body, bytes) else json.dumps(body).encode()
@@ -67,6 +86,8 @@ class MockStore(http.server.ThreadingHTTPServer):
     def __init__(self, address, port):
         super().__init__((address, port), Handler)
         self.state, self.script, self.requests = {"/value": "first-value", "/life": "43200"}, [], []
+        self.state |= {"/name": "shop", "/token": TOKEN, "/quota": ""}
+        self.logins, self.paused_until, self.lock = [], 0, threading.Lock()
 
     def handle_error(self, *_):
         """Clients hang up on answers that are too long."""

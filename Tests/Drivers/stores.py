@@ -7,7 +7,7 @@ import threading
 import time
 
 from mock_store import SESSION, TOKEN, MockStore
-from support import AWAY, AWKWARD, REFUSED, Case, stand_in
+from support import AWAY, AWKWARD, NOT_YET, REFUSED, SEED_REFUSED, Case, clients, stand_in
 
 ADDRESS = "http://127.0.0.1:8900"
 # From the API references of Secrets Manager and Systems Manager: the operations' own errors, and the common ones.
@@ -26,6 +26,9 @@ AWS_FAILURES = {
     "InvalidParameterCombination InvalidParameterValue InvalidQueryParameter MissingAction MissingParameter "
     "404 MalformedQueryString",
 }
+# The failures whose exit code tells the leader more.
+CODES = {"limits the rate": NOT_YET, "refused the login": SEED_REFUSED, "refused the signature": SEED_REFUSED}
+CODES |= {"does not know the access key": SEED_REFUSED, "session token has expired": SEED_REFUSED}
 
 
 def registry_login(result):
@@ -44,7 +47,7 @@ class MockCase(Case):
     def fails_once(self, words, *answer, **changes):
         """The answer gives no value, and the driver does not ask again."""
         self.server.script[:], self.server.requests[:] = [answer], []
-        result = self.refused(words, **changes)
+        result = self.refused(words, **{"code": CODES.get(words, 1)} | changes)
         self.assertEqual(len(self.server.requests), 1)
         self.assertNotIn("hunter2", result.errors)
         return result
@@ -59,7 +62,31 @@ class Store:
         self.assertEqual((result.value, len(self.server.requests)), (AWKWARD + "\n", 1))
         self.assertTrue(240 < int(result.refresh) <= 300)
         self.assertEqual(set(vars(self.must(variables={"CONCLAVE_SCHEDULE": "1h"}))), {"code", "value", "errors"})
-        self.assertEqual(self.must(sole="true").kind, "sole")
+
+    def test_a_value_that_ends_the_earlier_one_is_read_again_within_15_seconds(self):
+        result = self.must(sole="true")
+        self.assertTrue(result.kind == "sole" and 10 < int(result.refresh) <= 15)
+        self.assertNotIn("refresh", vars(self.must(sole="true", variables={"CONCLAVE_SCHEDULE": "1h"})))
+
+    def test_a_check_fetches_the_value_and_its_fields_and_gives_none_out(self):
+        version, self.options["field"] = self.must(), "password"
+        document = self.holding(json.dumps({"password": "hunter2", "username": "ann"}))
+        self.server.script = [(200, document)]
+        result = self.must("check", version, fields="username")
+        self.assertEqual((result.value, hasattr(result, "username")), ("", False))
+        check = {"step": "check", "version": version}
+        self.fails_once("has no field port", 200, document, fields="port", **check)
+        self.fails_once("has nothing", 404, b"", **check)
+        self.fails_once("refused the login", 401, b"", **check)
+        self.assertEqual(self.fails_once("limits the rate", 429, {}, {"Retry-After": "9"}, **check).rest, "9")
+
+    def test_only_an_optional_field_may_be_missing(self):
+        self.options["field"], optional = "password", {"CONCLAVE_OPTIONAL_FIELDS": "username port"}
+        document = self.holding(json.dumps({"password": "hunter2", "username": "ann"}))
+        self.server.script = [(200, document)]
+        result = self.must(fields="username port", variables=optional)
+        self.assertEqual((result.value, result.username, result.port), ("hunter2", "ann", ""))
+        self.fails_once("has no field host", 200, document, fields="port host", variables=optional)
 
     def test_the_fields_of_a_json_value_are_a_set(self):
         document = json.dumps({"password": "hunter2", "username": "ann", "port": 5432, "none": "", "more": {}})
@@ -94,7 +121,7 @@ class Store:
         self.refused("can't be reached", code=AWAY, address="http://127.0.0.1:9")
 
     def test_retry_after_reaches_the_leader(self):
-        self.assertEqual(self.fails_once("pause of 120 s", 429, {}, {"Retry-After": "120"}).rest, "120")
+        self.assertEqual(self.fails_once("pause of 120 s", 429, {}, {"Retry-After": "120"}, code=NOT_YET).rest, "120")
         date = email.utils.formatdate(time.time() + 7200, usegmt=True)
         self.assertTrue(3600 < int(self.fails_once("outage", 503, {}, {"retry-after": date}).rest) <= 7200)
         self.assertNotIn("rest", vars(self.fails_once("limits the rate", 429, {}, {"Retry-After": "soon"})))
@@ -133,8 +160,23 @@ class AWS(Store, MockCase):
 
     def test_a_password_that_rds_manages_is_the_only_one(self):
         self.server.script = 2 * [(200, {"Name": "rds!db-1", "SecretString": "hunter2"})]
-        self.assertEqual(self.must().kind, "sole")
-        self.assertNotIn("kind", vars(self.must(sole="false")))
+        managed, overridden = self.must(), self.must(sole="false")
+        referenced = self.must(service="ssm", name="/aws/reference/secretsmanager/rds!db-1")
+        self.assertEqual((managed.kind, referenced.kind, hasattr(overridden, "kind")), ("sole", "sole", False))
+        self.assertLessEqual(max(int(each.refresh) for each in [managed, overridden, referenced]), 15)
+
+    def test_a_curl_that_signs_wrongly_is_refused_for_a_new_secret_and_blamed_for_a_stored_one(self):
+        def curl(version):
+            script = f'#!/bin/sh\n[ $1 = --version ] && echo curl {version} && exit\nexec {clients()}/curl "$@"'
+            return stand_in("curl", script)
+
+        new = {"CONCLAVE_IS_NEW": "yes"}
+        self.refused("curl 7.85.0 can't sign", variables=curl("7.85.0") | new)
+        self.assertEqual(self.server.requests, [])
+        self.assertNotIn("warning", vars(self.must(variables=curl("7.86.0") | new)))
+        stored = self.must(variables=curl("7.81.0"))
+        self.assertTrue(stored.value == "first-value" and "install curl 7.86" in stored.warning)
+        self.fails_once("install curl 7.86", 400, {"__type": "InvalidSignatureException"}, variables=curl("7.81.0"))
 
     def test_the_login_to_ecr_has_its_expiry(self):
         self.options |= {"service": "ecr", "name": None}
@@ -150,7 +192,7 @@ class AWS(Store, MockCase):
         self.refused("name=NAME", name=None)
         self.refused("name does not apply", service="ecr")
         self.refused("--seed secret-access-key=SECRET", seeds={"secret-access-key": None})
-        self.refused("7.75 or later", variables=stand_in("curl", "#!/bin/sh\necho curl 7.74.0"))
+        self.refused("7.86 or later", variables=stand_in("curl", "#!/bin/sh\necho curl 7.74.0"))
         self.assertEqual(self.server.requests, [])
 
 
@@ -196,6 +238,9 @@ class HTTP(Store, MockCase):
         self.assertEqual(sent, [("POST", None), ("GET", f"Bearer {SESSION}")])
         self.assertEqual(json.loads(self.server.requests[0].body), {"clientId": "app", "clientSecret": TOKEN})
         self.fails_once("refused the login", 401, {}, code=REFUSED)
+        self.fails_once("refused the login", 401, {}, step="check", version=self.must())
+        self.server.script = [(200, {"accessToken": "stale"})]
+        self.refused("refused the token from its own login")
         self.fails_once("not one line", 200, {"accessToken": "a\nverbose"})
         self.assertEqual(self.fails_once("limits the rate", 429, {}, {"Retry-After": "7"}).rest, "7")
         self.server.requests[:] = []

@@ -141,7 +141,7 @@ class KeyValue(VaultCase):
         token = new_token(ttl="1s")
         wait_for(lambda: request("secret/data/shop", token=token)[0] == 403)
         self.use_token(token)
-        self.refused("refused the token")
+        self.refused("refused the token", code=SEED_REFUSED)
 
     def test_a_token_is_renewed_and_needs_no_default_policy(self):
         token = new_token(period="1h")
@@ -283,7 +283,8 @@ class Logins(VaultCase):
         api("database/static-roles/fixed", db_name="shop", username="weak", rotation_period=200)
         self.options["path"] = "database/static-creds/fixed"
         old = self.must()
-        self.assertTrue(old.kind == "sole" and 0 < int(old.refresh) <= 201 and accepts(old))
+        self.assertTrue(old.kind == "sole" and 0 < int(old.refresh) <= 15 and accepts(old))
+        self.assertTrue(15 < int(self.must(variables={"CONCLAVE_SCHEDULE": "1h"}).refresh) <= 201)
         api("database/rotate-role/fixed", "POST")
         self.assertEqual((accepts(old), accepts(self.must())), (False, True))
 

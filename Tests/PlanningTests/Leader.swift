@@ -114,8 +114,8 @@ struct Leader {
         checks += 1
         let files = (verdict?.files ?? [:]).mapValues { SecretBox(SecretBytes(copying: Bytes(utf8: $0))) }
         let output = CheckOutput(
-            of: run.secret, failure: verdict?.code.map { _ in "no" }, verdict?.code, files, hiding: [],
-            stores: [world.store])
+            of: run.secret, failure: verdict?.code.map { _ in "no" }, verdict?.code, files,
+            restSeconds: run.restSeconds(after: verdict?.code, files), hiding: [], stores: [world.store])
         if world.store.rotationRules.differsFromStored(output.check, of: run.secret) {
             var result = HookResult { ($0.secretID, $0.version) = (run.call.secret, run.call.version) }
             (result.since, result.credentialCheck) = (run.call.since, output.check)

@@ -28,7 +28,7 @@ import Wire
             leader.wait(10)
         }
         #expect(starts == [0, 30, 90, 210, 450, 930, 1530, 2130, 2730, 3330])
-        #expect(!DriverTraits.of(driver).hasCheck)
+        #expect(DriverTraits.of(driver).checks == .onRequest)
         #expect(leader.first.versions.count == 1 && leader.first.rotation?.failures == 10)
     }
 

@@ -63,14 +63,14 @@ package protocol Hooks: AnyObject {
     /// Why this host can't run a driver; `nil`: it is installed.
     func absence(ofDriver name: String) -> String?
 
-    /// Whether a driver or a hook has the program `check`, which it may lack.
-    func hasCheck(_ name: String, isOfDriver: Bool) -> Bool
+    /// When a driver's or a hook's program `check`, which it may lack, is to be run.
+    func checking(by name: String, isOfDriver: Bool) -> DriverTraits.Checking
 
     /// Finds what this host can run; `done` is not called if that is not known.
     func findSupport(done: @escaping (HookSupport) -> Void)
 }
 
 extension Hooks {
-    package func hasCheck(_ name: String, isOfDriver: Bool) -> Bool { false }
+    package func checking(by name: String, isOfDriver: Bool) -> DriverTraits.Checking { .never }
     package func findSupport(done: @escaping (HookSupport) -> Void) {}
 }

@@ -1,3 +1,4 @@
+import DriverContract
 import Logging
 import Model
 import Planning
@@ -8,29 +9,36 @@ import Wire
 // MARK: - Credentials that are tried again
 
 extension Leadership {
+    func needsCheck(_ run: HookRun) -> Bool {
+        switch manager.hooks?.checking(by: run.program.name, isOfDriver: run.isOfDriver) ?? .never {
+        case .never: false
+        case .onRequest: run.isCheckWanted
+        case .regularly: true
+        }
+    }
+
     /// Commits what a check has found, unless the store says so already: most checks leave no trace in the log.
     func commitCheck(of run: HookRun, _ end: HookEnd, _ launch: HookLaunch?, begunWith first: ReplicatedStore) {
         let values = (launch?.files.map(\.content) ?? []) + [launch?.value].compactMap(\.self)
         let output = CheckOutput(
             of: run.secret, failure: end.failure?.prefixed("on \(manager.identity.name): "), end.code, end.files,
-            hiding: values,
-            stores: [first, manager.store])
+            restSeconds: run.restSeconds(after: end.code, end.files), hiding: values, stores: [first, manager.store])
         commitCheck(output.check, of: run, output.ending)
     }
 
-    /// Ends the check of a secret whose driver or hook has no such program. The result is reported only if a user asked
-    /// for the check.
+    /// Ends a check that is not needed. If a user has asked for it, the driver or hook has no such program, which is
+    /// reported.
     func skipCheck(_ run: HookRun) {
         environment.time.atEndOfTurn { [weak self] in
             guard let self, !isStopped else { return }
-            guard run.secret.lastCheck != nil else { return stepHooks(.ended(run.call, .succeeded)) }
+            guard run.secret.lastCheck != nil else { return stepHooks(.ended(run.call, .skipped)) }
             let check = CredentialCheck {
                 $0.version = run.call.version
                 if run.call.since != .zero {
                     ($0.outcome, $0.fault) = (.failed, "\(run.program.name) has no program check")
                 }
             }
-            commitCheck(check, of: run, .succeeded)
+            commitCheck(check, of: run, .skipped)
         }
     }
 

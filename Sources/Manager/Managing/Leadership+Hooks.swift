@@ -16,10 +16,7 @@ extension Leadership {
         let observed = Observations(tasks: dispatcher.observed, begun: planningBegun ?? manager.wallClock)
         let around = HookPacer.Surroundings(observed, leader: manager.identity.nodeID)
         for run in hookPacer.step(event, store: manager.store, around, at: manager.now, time: manager.wallClock) {
-            guard
-                run.call.program != .check
-                    || manager.hooks?.hasCheck(run.program.name, isOfDriver: run.isOfDriver) == true
-            else {
+            guard run.call.program != .check || needsCheck(run) else {
                 skipCheck(run)
                 continue
             }
@@ -62,6 +59,7 @@ extension Leadership {
         if let absence = run.absence {
             return done(self, HookEnd(failure: Fault(text: absence), code: run.isHeld ? nil : .away))
         }
+        if let fault = run.storeFault { return done(self, HookEnd(failure: fault)) }
         runningHooks[run.call.secret] = hooks.runHook(launch) { [weak self] end in
             guard let self else { return }
             runningHooks[run.call.secret] = nil
@@ -90,12 +88,14 @@ extension Leadership {
             $0.fault = end.failure?.prefixed("on \(manager.identity.name): ")
             $0.refused = end.isRefusal
         }
-        proposeCommand(.hookResult(result)) { leadership, _ in leadership.stepHooks(.ended(call, end.ending)) }
+        proposeCommand(.hookResult(result)) { leadership, _ in leadership.stepHooks(.ended(call, end.ending(of: run))) }
     }
 }
 
 extension HookEnd {
-    var ending: HookPacer.Ending { isRefusal ? .refused : failure == nil ? .succeeded : .failed }
+    func ending(of run: HookRun) -> HookPacer.Ending {
+        failure == nil ? .succeeded : run.ending(ofFailure: code, files)
+    }
 }
 
 extension Sealer {

@@ -32,12 +32,22 @@ extension Leadership {
             if let failure = end.failure { return leadership.failRotation(rotation, failure) }
             do throws(Failure) {
                 let seeds = launch?.files.map(\.content) ?? []
-                rotation.output = try DriverOutput(end.files, fields: run.fields, start: start, hiding: seeds)
+                let files = leadership.addKeptValues(to: end.files, of: run)
+                rotation.output = try DriverOutput(files, fields: run.fields, start: start, hiding: seeds)
                 leadership.sealRotation(rotation)
             } catch {
                 leadership.failRotation(rotation, Fault(text: error.message))
             }
         }
+    }
+
+    /// All members of a set get each version, so one whose field has left the source gets its last value again.
+    private func addKeptValues(to files: DriverOutput.Files, of run: HookRun) -> DriverOutput.Files {
+        var files = files
+        for (field, member) in run.optionalMembers where files["values/\(field)"] == nil {
+            files["values/\(field)"] = member.newest.flatMap { manager.openValue($0.sealed, of: member.id) }
+        }
+        return files
     }
 
     private func sealRotation(_ rotation: Rotation) {
@@ -93,11 +103,14 @@ extension Leadership {
 
     /// Proposes the result, and then retires the run's lease if no version holds it.
     private func commitRotation(_ rotation: Rotation, _ result: RotationResult, sealed: Bytes) {
-        let (run, ended) = (rotation.run, HookPacer.Event.ended(rotation.run.call, rotation.end.ending))
+        let (run, ending) = (rotation.run, rotation.end.ending(of: rotation.run))
+        let ended = HookPacer.Event.ended(run.call, ending)
         var result = result
         if manager.store.level >= FeatureLevel.certificates {
-            result.restSeconds = DriverOutput.restSeconds(in: rotation.end.files)
+            result.restSeconds = run.restSeconds(after: rotation.end.code, rotation.end.files)
         }
+        // A result answers only the request that it names.
+        if run.keepsRequest(after: ending) { result.asked = .zero }
         proposeCommand(.rotationResult(result), sealed: sealed) { leadership, _ in
             let store = leadership.manager.store
             // While the run is due, its entry may still be committed.

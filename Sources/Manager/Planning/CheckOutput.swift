@@ -6,7 +6,7 @@ import Store
 /// What a driver's or a hook's `check` has found. `Manual/Users/Secrets/WriteSource.md` has the contract.
 package struct CheckOutput {
     /// The files to collect from the run's folder; the first is standard output.
-    package static let paths = ["output/value", "output/handles", "output/warning", "output/refresh", "output/renew"]
+    package static let paths = ["value", "handles", "warning", "refresh", "renew", "rest"].map { "output/\($0)" }
     private static let maxStrangers = 20
 
     package private(set) var check = CredentialCheck()
@@ -14,12 +14,12 @@ package struct CheckOutput {
 
     /// - Parameters:
     ///   - secret: as it was at the run's start.
+    ///   - restSeconds: the pause that the server has asked for.
     ///   - stores: at the run's start and at its end. A credential may have been made or retired in between.
     ///   - values: hidden in what the program says.
     package init(
         of secret: Secret, failure: Fault?, _ code: DriverExit?, _ files: DriverOutput.Files,
-        hiding values: [SecretBox],
-        stores: [ReplicatedStore]
+        restSeconds: UInt64 = 0, hiding values: [SecretBox], stores: [ReplicatedStore]
     ) {
         (check.version, check.fault) = (secret.completed, failure)
         switch code {
@@ -32,8 +32,11 @@ package struct CheckOutput {
         }
         check.renews = files["output/renew"] != nil
         check.warning = DriverOutput.remark(in: files, hiding: values).shown.revealed
-        if failure == nil, let seconds = (try? DriverOutput.line("refresh", files)).flatMap({ UInt32($0) }) {
-            ending = .rests(.seconds(seconds))
+        let refreshSeconds = (try? DriverOutput.line("refresh", files)).flatMap { UInt32($0) } ?? 0
+        if failure == nil, refreshSeconds > 0 || restSeconds > 0 {
+            ending = .rests(.seconds(max(UInt64(refreshSeconds), restSeconds)))
+        } else if ending == .failed, restSeconds > 0 {
+            ending = .limited(.seconds(restSeconds))
         }
         guard let list = files["output/handles"] else { return }
         let own = Set(secret.versions.filter(\.isUnretired).compactMap(\.obtained?.handle))

@@ -100,10 +100,10 @@ struct CheckSchedule {
         switch ending {
         case .postponed: plan(id, at: now + .seconds(1))
         case _ where refusals(of: secret) > 0, .refused: break
-        case .rests(let pause): plan(id, at: now + max(pause, Self.interval))
+        case .rests(let pause), .limited(let pause): plan(id, at: now + max(pause, Self.interval))
         case .failed where secret.lastCheck?.outcome == .away: plan(id, at: now + Self.awayInterval)
         // The spread keeps the checks of a new leader from coming in one wave for ever.
-        case .succeeded, .failed: plan(id, at: now + (Self.interval - .milliseconds(id.low % 60_000)))
+        case .succeeded, .failed, .skipped: plan(id, at: now + (Self.interval - .milliseconds(id.low % 60_000)))
         }
     }
 

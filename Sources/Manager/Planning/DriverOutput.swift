@@ -1,5 +1,6 @@
 import Bytes
 import Model
+import Store
 import Text
 
 /// What a driver's `obtain` has written. `Manual/Users/Secrets/WriteSource.md` has the contract.
@@ -24,7 +25,7 @@ package struct DriverOutput: Sendable {
 
     /// For how many seconds the driver asks not to be run, whether it has succeeded or not.
     package static func restSeconds(in files: Files) -> UInt64 {
-        (try? line("rest", files)).flatMap { UInt64($0) } ?? 0
+        min((try? line("rest", files)).flatMap { UInt64($0) } ?? 0, RotationRules.longestRestSeconds)
     }
 
     /// The handle of a lease that exists, whatever else is wrong with the output.

@@ -21,6 +21,10 @@ package struct HookPacer {
         case postponed
         /// A check has passed, and wants no other for so long.
         case rests(Duration)
+        /// The program has failed, and its server wants no request for so long.
+        case limited(Duration)
+        /// A check was not run, and so proves nothing.
+        case skipped
     }
 
     /// The leader's observations that are not in the store.
@@ -57,6 +61,7 @@ package struct HookPacer {
     private var running: [SecretID: HookRun] = [:]
     private var rests: [HookCall: Rest] = [:]
     private var logins = LoginGuard()
+    private var stores = StoreGuard()
     private var checks = CheckSchedule()
     /// When each running check began.
     private var checkStarts: [SecretID: Moment] = [:]
@@ -84,13 +89,13 @@ package struct HookPacer {
         where running[call.secret] == nil {
             guard started.count < Self.maxStartsInStep, running.count < Self.maxAtOnce else { break }
             guard call.program != .check || hasRoomForCheck(at: now) else { break }
-            guard var run = HookRun(call, in: store, around, at: time), mayStart(run, store, at: now) else {
+            guard let run = admitRun(call, store, around, at: now, time: time) else {
                 // Postpones this check, so that the ones behind it can run.
                 if call.program == .check { checks.plan(call.secret, at: now + .seconds(1)) }
                 continue
             }
-            run.mayBePostponed = rests[call]?.postponedSince.map { now < $0 + Self.longestPostponement } ?? true
             logins.noteStart(of: run)
+            stores.noteStart(of: run, at: now)
             if call.program == .check {
                 checks.noteStart(of: call.secret)
                 checkStarts[call.secret] = now
@@ -101,6 +106,22 @@ package struct HookPacer {
         return started
     }
 
+    /// `nil`: the call has to wait.
+    private func admitRun(
+        _ call: HookCall, _ store: ReplicatedStore, _ around: Surroundings, at now: Moment, time: Timestamp
+    ) -> HookRun? {
+        guard var run = HookRun(call, in: store, around, at: time), mayStart(run, store, at: now) else { return nil }
+        switch stores.judgeStart(of: run, in: store, at: now, time: time) {
+        case .start: break
+        case .wait: return nil
+        case .fail(let obstacle): run.obstacle = obstacle
+        }
+        run.mayBePostponed = rests[call]?.postponedSince.map { now < $0 + Self.longestPostponement } ?? true
+        // An earlier level does not record the pause for which a request would wait.
+        if store.level >= FeatureLevel.outsideStores { run.patience = stores.patience(for: run, at: now) }
+        return run
+    }
+
     /// Only one check at a time takes a processor, so that requests always find one.
     private func hasRoomForCheck(at now: Moment) -> Bool {
         checkStarts.count < Self.maxChecksAtOnce && checkStarts.values.allSatisfy { now >= $0 + Self.busyTimeOfCheck }
@@ -109,6 +130,7 @@ package struct HookPacer {
     private mutating func noteEnd(of run: HookRun, _ ending: Ending, _ store: ReplicatedStore, at now: Moment) {
         let call = run.call
         logins.noteEnd(of: run, ending, at: now)
+        stores.noteEnd(of: run, ending, store, at: now)
         guard call.program != .check else {
             checkStarts[call.secret] = nil
             return checks.noteEnd(of: call.secret, ending, store, at: now)

@@ -41,6 +41,13 @@ package struct HookRun: Sendable {
     package let avoidsLoopback: Bool
     /// `false`: the program has reported for too long that its credential does not work everywhere yet.
     package internal(set) var mayBePostponed = true
+    /// The members whose fields the driver may leave out.
+    package let optionalMembers: [(field: String, member: Secret)]
+    /// `nil`: the program reads no outside store.
+    private(set) var storeLogin: StoreLogin?
+    /// Why the store is not asked.
+    var obstacle: StoreGuard.Obstacle?
+    var patience = StoreGuard.Patience()
 
     /// `nil`: the secret is gone, or one of its seeds has no valid value yet.
     init?(_ call: HookCall, in store: ReplicatedStore, _ around: HookPacer.Surroundings, at time: Timestamp) {
@@ -62,6 +69,7 @@ package struct HookRun: Sendable {
         self.secret = secret
         self.seeds = seeds
         cluster = store.cluster?.id ?? .none
+        optionalMembers = store.optionalMembers(of: secret)
         if secret.isCertificate, call.program == .obtain { authority = store.authority }
         if secret.authority != nil, call.program == .obtain { namesInUse = store.certifiedNames }
         // A credential is retired with the driver and options that created it, as long as their server exists.
@@ -69,6 +77,10 @@ package struct HookRun: Sendable {
             store.driverAtRenamedServer(for: call) ?? secret[version: call.version]?.obtained?.driver
             ?? secret.spec?.driver
             ?? Driver { ($0.name, $0.options) = (secret.hook, secret.rotationSpec.hookOptions) }
+        if secret.driverTraits.readsStore {
+            let named = zip(seedNames.pairs, seeds).map { (name: $0.key, version: $1) }
+            storeLogin = StoreLogin(options: program.options, seeds: named)
+        }
         let bound = isGenerating ? [] : secret.boundServices(in: program.options)
         servers = bound.map { ServerState($0, in: store, around.observed, leader: around.leader, at: time) }
         isServersOwn = bound.compactMap(store.service(boundAs:)).contains { store.startsWithValue($0, of: secret) }
@@ -95,6 +107,9 @@ package struct HookRun: Sendable {
             ?? (precedesServer ? nil : servers.lazy.compactMap(\.absence).first)
     }
 
+    /// Why the program is not started: its store has refused the login, or has asked for a pause.
+    package var storeFault: Fault? { obstacle?.fault }
+
     /// Whether a program that has ended with this code is run again in a moment, without counting as failed.
     package func isPostponed(by code: DriverExit?) -> Bool {
         code == .away && servers.contains(where: \.isWarmingUp)
@@ -120,11 +135,20 @@ package struct HookRun: Sendable {
     var isOfHook: Bool { !isOfDriver && call.program != .obtain }
 
     /// Whether a user waits for the run.
-    var isAsked: Bool {
-        guard call.program != .check else { return call.since != .zero }
-        return call.program == .obtain
-            ? secret.rotation?.asked != .zero : call.since == secret.meta?.revision && call.version == secret.completed
+    var isAsked: Bool { request != .zero }
+
+    /// The entry with which a user has asked for the run; 0: nobody has.
+    var request: Index {
+        switch call.program {
+        case .check: call.since
+        case .obtain: secret.rotation?.asked ?? .zero
+        case .prepare, .retire:
+            call.since == secret.meta?.revision && call.version == secret.completed ? call.since : .zero
+        }
     }
+
+    /// Whether a driver that checks only on request has to: also after a failed check, whose problem must end in time.
+    package var isCheckWanted: Bool { isAsked || secret.lastCheck?.outcome ?? .unspecified != .unspecified }
 
     /// The driver's fields beside the main value.
     package var fields: [String] { secret.rotationSpec.members.pairs.map(\.key) }
@@ -185,6 +209,12 @@ package struct HookRun: Sendable {
         var rare = namesVariable + (certified ?? [])
         if let registry = secret.spec?.labels[SecretSpec.registryLabel] {
             rare.append("\(StoreContract.registry)=\(registry.printable)")
+        }
+        if !optionalMembers.isEmpty {
+            rare.append("\(StoreContract.optionalFields)=\(optionalMembers.map(\.field).joined(separator: " "))")
+        }
+        if storeLogin != nil, !secret.versions.contains(where: { $0.obtained?.driver?.name == program.name }) {
+            rare.append("\(StoreContract.isNew)=yes")
         }
         if closedHosts != nil { rare.append("\(StoreContract.avoidsHosts)=yes") }
         if avoidsLoopback { rare.append("\(StoreContract.avoidsLoopback)=yes") }

@@ -1,8 +1,9 @@
 import Model
 
-/// Keeps the secrets that share a login from locking it: Vault locks a role after five refusals in a row.
+/// Keeps the secrets that share a login from locking it: servers lock an account after some refusals in a row.
 ///
-/// A login is a program together with the versions of its seeds, so a new seed starts afresh.
+/// A login is a program together with the versions of its seeds, so a new seed starts afresh. `StoreGuard` has the logins
+/// to outside stores.
 struct LoginGuard {
     private struct Key: Hashable {
         var program: String
@@ -36,7 +37,7 @@ struct LoginGuard {
     }
 
     mutating func noteStart(of run: HookRun) {
-        guard !run.seeds.isEmpty else { return }
+        guard !run.seeds.isEmpty, run.storeLogin == nil else { return }
         let key = Self.key(of: run)
         if logins[key]?.seeds != run.seeds { logins[key] = Login(seeds: run.seeds) }
         logins[key]?.running += 1
@@ -51,7 +52,7 @@ struct LoginGuard {
         case .refused:
             (login.isProven, login.refusedAt) = (false, now)
             if !run.isAsked { login.refusals += 1 }
-        case .failed, .postponed: break
+        case .failed, .postponed, .limited, .skipped: break
         }
         logins[key] = login
     }

@@ -86,7 +86,7 @@ struct Main {
             return ""
         case .drive(let kind):
             restrictProcess()
-            let run = try DriverRun(driver: parsed.command.name, kind)
+            let run = try DriverRun(driver: parsed.command.name, kind, isCheck: parsed.arguments[0] == "check")
             switch parsed.arguments[0] {
             case "obtain":
                 let value = try kind.init(run).obtain()

@@ -5,10 +5,11 @@ package enum DriverExit: Int32, Sendable {
     case gone = 67
     /// The server does not answer, or is still starting.
     case away = 69
-    /// From `prepare`: the credential is made, but does not work everywhere yet.
+    /// From `prepare`: the credential is made, but does not work everywhere yet. From a store's driver: a rate limit.
     case notYet = 75
     /// A login was refused, and repeating it may lock the account. From `check`: that of the credential.
     case refused = 77
-    /// From `check`: the program's own login, that of its seeds, was refused.
+    /// From `check`: the program's own login, that of its seeds, was refused. From a store's `obtain`: so was its token or
+    /// key, which no repetition locks.
     case seedRefused = 78
 }

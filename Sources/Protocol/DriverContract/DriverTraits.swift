@@ -10,6 +10,9 @@ package struct DriverTraits: Sendable {
         case issuer = "conclave-certificate"
     }
 
+    /// When the shipped program checks a credential.
+    package enum Checking: Sendable { case never, onRequest, regularly }
+
     /// The program that a shipped driver runs.
     package var client: ClientPackage?
     package var authorityRole: AuthorityRole?
@@ -21,8 +24,7 @@ package struct DriverTraits: Sendable {
     package var isForAdministrators = false
     /// All its passwords belong to one user, so a service may log in with a fixed name.
     package var keepsUserName = false
-    /// Whether the shipped program can `check` a credential.
-    package var hasCheck = true
+    package var checks = Checking.regularly
     /// It asks a store that may have a daily quota, so a failed run is repeated slowly from the start. Level 12.
     package var readsStore = false
     /// It sends a request of the user's making, so a deployer's must not reach loopback, link-local addresses or a node.
@@ -35,14 +37,14 @@ package struct DriverTraits: Sendable {
     package static let shipped: [String: DriverTraits] = [
         CertificateContract.acme: DriverTraits(
             client: ClientPackage(programs: ["lego"], name: "lego"), givesCertificate: true, placesOrders: true,
-            isForAdministrators: true, hasCheck: false),
+            isForAdministrators: true, checks: .never),
         CertificateContract.authority: DriverTraits(
-            client: .openssl, authorityRole: .root, isForAdministrators: true, hasCheck: false),
+            client: .openssl, authorityRole: .root, isForAdministrators: true, checks: .never),
         CertificateContract.certificate: DriverTraits(
-            client: .openssl, authorityRole: .issuer, givesCertificate: true, hasCheck: false),
-        // Each poll tries the login, so a check would only double the requests.
-        "aws": DriverTraits(client: .curl, hasCheck: false, readsStore: true, avoidsHosts: true),
-        "http": DriverTraits(client: .curl, hasCheck: false, readsStore: true, avoidsHosts: true),
+            client: .openssl, authorityRole: .issuer, givesCertificate: true, checks: .never),
+        // Each poll tries the login, so regular checks would only double the requests.
+        "aws": DriverTraits(client: .curl, checks: .onRequest, readsStore: true, avoidsHosts: true),
+        "http": DriverTraits(client: .curl, checks: .onRequest, readsStore: true, avoidsHosts: true),
         "mariadb": DriverTraits(client: ClientPackage(programs: ["mariadb", "mysql"], name: "mariadb-client")),
         "mysql": DriverTraits(client: ClientPackage(programs: ["mysql", "mariadb"], name: "mariadb-client")),
         "openbao": DriverTraits(client: .curl, readsStore: true),

@@ -56,9 +56,9 @@ package final class HookRunner: Hooks {
         }
     }
 
-    package func hasCheck(_ name: String, isOfDriver: Bool) -> Bool {
-        guard isOfDriver, isShipped(name) else { return HostPath.facts(of: "\(options.folder)/\(name)/check") != nil }
-        return DriverTraits.of(name).hasCheck
+    package func checking(by name: String, isOfDriver: Bool) -> DriverTraits.Checking {
+        if isOfDriver, isShipped(name) { return DriverTraits.of(name).checks }
+        return HostPath.facts(of: "\(options.folder)/\(name)/check") == nil ? .never : .regularly
     }
 
     package func findSupport(done: @escaping (HookSupport) -> Void) {

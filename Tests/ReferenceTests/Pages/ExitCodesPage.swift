@@ -123,14 +123,21 @@ enum ExitCodesPage {
             "From `check`: the credential no longer exists. No login was attempted, so the check may be repeated."
         case .away: "The server does not answer. This is not a failure while the server's service is still starting."
         case .notYet:
-            "From `prepare`: the credential does not work everywhere yet. The leader retries for up to five minutes."
+            """
+            From `prepare`: the credential does not work everywhere yet. The leader retries for up to five minutes. From \
+            `aws`, `http`, `openbao` and `vault`: the store limits the rate of requests.
+            """
         case .refused:
             """
             A login was refused, and repeating it could lock the account. The leader waits 20 minutes before it runs the \
             driver again, unless you request a run or change the settings. From `check`: the server refused the secret's \
             credential, and periodic checks stop.
             """
-        case .seedRefused: "From `check`: the server refused the driver's own login, and periodic checks stop."
+        case .seedRefused:
+            """
+            From `check`: the server refused the driver's own login, and periodic checks stop. From the `obtain` of `aws`, \
+            `http`, `openbao` and `vault`: the store refused the token or key, which no other secret then tries.
+            """
         }
     }
 }

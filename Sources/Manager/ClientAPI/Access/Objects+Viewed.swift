@@ -137,6 +137,7 @@ extension RotationStatus {
         var cut = RotationStatus { ($0.turn, $0.next, $0.last, $0.owed, $0.asked) = (turn, next, last, owed, asked) }
         (cut.rolloutID, cut.failures, cut.retry, cut.fault) = (rolloutID, failures, retry, fault?.viewed(detail))
         (cut.serverStarted, cut.isServerStopped) = (serverStarted, isServerStopped)
+        cut.restsUntil = restsUntil
         cut.storeRemark(remark?.viewed(detail), level: FeatureLevel.own)
         return cut
     }

@@ -149,7 +149,9 @@ extension ProblemFinder {
         guard let status = secret.rotation, secret.authority == nil else { return nil }
         let (object, subject) = (ProblemObject(secret), "the rotation of \(secret.name)")
         let advice = "conclave secret inspect --pretty \(secret.name)"
-        if var fault = status.fault {
+        // The deploy that waits for a first value says why, and its secrets may be hundreds.
+        let isAwaited = secret.versions.isEmpty && secret.isDelayedByStore && !secret.isRotationOverdue(at: time)
+        if var fault = status.fault, !isAwaited {
             fault.output = fault.output.asOneSentence
             let count = status.failures == 1 ? "once" : "\(status.failures) times"
             return Problem(

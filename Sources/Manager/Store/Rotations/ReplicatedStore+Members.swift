@@ -86,9 +86,42 @@ extension ReplicatedStore {
         guard !member.head.isEmpty, var head = secret(named: member.head) else { return }
         for pair in head.rotationSpec.members.pairs where pair.value.folded == member.name.folded {
             head.spec?.rotation?.members[pair.key] = nil
+            head.rotation?.leftFields.removeAll { $0 == pair.key }
         }
         head.rotation?.turn = at.index
         put(head, at, spec: true)
+    }
+
+    /// A deploy removes no secret, so a member that has left the files stays in its set. It is marked instead, since its
+    /// field is likely to leave the source too.
+    ///
+    /// - Parameter deployed: the head's spec as the files have it.
+    mutating func noteLeftMembers(of head: Secret, after deployed: SecretSpec, _ at: ApplyContext) {
+        guard at.level >= FeatureLevel.leftMembers, deployed.driver != nil, var status = head.rotation else { return }
+        let left = head.rotationSpec.members.pairs.map(\.key).filter { deployed.rotation?.members[$0] == nil }
+        guard left != status.leftFields else { return }
+        status.leftFields = left
+        // The missing field may be why the runs have failed.
+        if status.failures > 0 { status.retry = .zero }
+        var head = head
+        head.rotation = status
+        putSilently(head)
+    }
+
+    /// The members that keep their last value if the source has none, by field: they have left the files, and nothing uses them.
+    package func optionalMembers(of head: Secret) -> [(field: String, member: Secret)] {
+        guard let status = head.rotation else { return [] }
+        // A deploy tries new settings before it updates the stack's services, which will then not use the member.
+        let isTrial = status.asked != .zero && status.request == nil
+        return status.leftFields.compactMap { field in
+            guard let member = head.rotationSpec.members[field].flatMap(secret(named:)), !member.versions.isEmpty
+            else { return nil }
+            // A spec that is just being replaced does not count: its tasks keep the value that they have.
+            let isUsed = services.values(of: serviceIDs(using: member.source)).contains { service in
+                (service.spec?.task).secretIDs.contains(member.id) && (!isTrial || service.stack != head.stack)
+            }
+            return isUsed || !rotationRules.seededSecrets(of: member).isEmpty ? nil : (field, member)
+        }
     }
 
     private func formerMembers(of head: Secret, after old: Secret) -> [Secret] {

@@ -12,7 +12,7 @@ import Model
 
 extension RotationRules {
     private static let longestRenewalPauseMilliseconds: UInt64 = 3_600_000
-    private static let longestRestSeconds: UInt64 = 7 * 86_400
+    package static let longestRestSeconds: UInt64 = 7 * 86_400
 
     /// The runs that are due, the most urgent first. The cost does not grow with the secrets that are not due.
     package func dueRotations(at time: Timestamp) -> [HookCall] {
@@ -190,6 +190,13 @@ extension RotationRules {
 
 extension Secret {
     private static let longestRetryMilliseconds: UInt64 = 600_000
+
+    /// Whether a user's request has met a store's rate limit. The leader has recorded that failure without answering the
+    /// request, and runs the driver again after the store's pause.
+    package var isDelayedByStore: Bool {
+        guard let status = rotation, status.asked != .zero, status.asked < status.turn else { return false }
+        return status.restsUntil != .zero && !status.error.isEmpty && driverTraits.readsStore
+    }
 
     /// A pause that leaves four more runs in the last third of the completed version's life; at least two seconds.
     fileprivate var twelfthOfLifeMilliseconds: UInt64? {

@@ -207,6 +207,7 @@ extension ReplicatedStore {
         guard held.id == staged.id, spec.driver != nil || held.newest?.number == staged.current else {
             throw Self.changedMeanwhileFailure("secret", spec.name)
         }
+        if !publish.set { noteLeftMembers(of: held, after: spec, at) }
         spec.keepSettings(of: held)
         spec.labels.followStack(of: held.meta, at)
         var command = UpdateSecret {

@@ -14,13 +14,18 @@ struct DriverRun {
     let avoidsHosts = !variable(StoreContract.avoidsHosts).isEmpty
     /// The fields that are requested in addition to the main value.
     let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
+    /// Those of `fields` that the source may lack.
+    let optionalFields = variable(StoreContract.optionalFields).split(separator: " ").map(String.init)
+    /// Whether the step is `check`, whose folder of values has the current ones.
+    private let isCheck: Bool
     private var values: [String: String] = [:]
     private var seeded: Set<String> = []
     /// For a client, as `NAME=value`; see `Driver.takesVariables`.
     private(set) var variables: [String] = []
 
-    init(driver: String, _ kind: any Driver.Type) throws(Failure) {
+    init(driver: String, _ kind: any Driver.Type, isCheck: Bool) throws(Failure) {
         self.driver = driver
+        self.isCheck = isCheck
         let settings = kind.settings
         func isVariable(_ name: some StringProtocol) -> Bool {
             kind.takesVariables && name == name.uppercased() && !name.contains("-") && !name.contains(".")
@@ -170,7 +175,7 @@ extension DriverRun {
     }
 
     func writeFields(_ offered: [String: String]) throws(Failure) {
-        for field in fields {
+        for field in fields where !isCheck {
             try Files.writeText(offered[field] ?? "", at: "\(Self.variable("CONCLAVE_VALUES"))/\(field)")
         }
     }

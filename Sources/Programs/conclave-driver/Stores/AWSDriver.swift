@@ -1,3 +1,4 @@
+import DriverContract
 import StoreAPIs
 import Text
 
@@ -7,12 +8,12 @@ struct AWSDriver: Driver {
         """
         With the service secretsmanager or ssm (Parameter Store), the secret's value is the current one in AWS, or a \
         field of it if it is JSON. Any other field can go into a further secret. The value is fetched every five \
-        minutes. For the secrets that RDS manages, sole is true by default.
+        minutes. For the secrets that RDS manages, sole is true by default, and they are fetched every 15 seconds.
         """,
         """
         With ecr, the value is a registry login, for --registry-login. It is replaced after two thirds of its lifetime.
         """,
-        "Requests are signed by curl 7.75 or later. The role of the manager's host is never used.",
+        "Requests are signed by curl 7.86 or later. The role of the manager's host is never used.",
     ]
     static let settings: [Setting] = ownSettings + valueSettings + [StoreClient.plainHTTP] + StoreClient.settings
 
@@ -45,13 +46,23 @@ struct AWSDriver: Driver {
         guard address.split(separator: "/").count <= 2 else { throw Failure("address can't have a path") }
         self.run = run
         self.service = service
-        client = try StoreClient(run, of: .aws(service), at: address, allowsPlainHTTP: run.isOn("plain-http"))
-        let version = client.program.version
-        guard version.number.isEmpty || version.isAtLeast([7, 75]) else {
-            throw Failure(
-                "the driver can't work with curl \(version.number.prefix(20))", why: "it needs version 7.75 or later",
-                try: "install such a version on every manager; one in /usr/local/bin is used first")
-        }
+        let curl = try ClientProgram(of: run.driver)
+        let store = StoreKind.aws(service, signingFault: try Self.checkSigning(by: curl.version, run))
+        client = try StoreClient(run, of: store, at: address, allowsPlainHTTP: run.isOn("plain-http"), curl: curl)
+    }
+
+    /// curl signs since 7.75, but before 7.86 neither the port nor the headers with the operation and the session token.
+    /// A secret that has got values all the same keeps trying, with a warning.
+    ///
+    /// - Returns: the fault of such a curl.
+    private static func checkSigning(by version: ClientVersion, _ run: DriverRun) throws(Failure) -> Failure? {
+        guard !version.number.isEmpty, !version.isAtLeast([7, 86]) else { return nil }
+        let fault = Failure(
+            "curl \(version.number.prefix(20)) can't sign requests to AWS correctly",
+            try: "install curl 7.86 or later on every manager; one in /usr/local/bin is used first")
+        guard version.isAtLeast([7, 75]), DriverRun.variable(StoreContract.isNew).isEmpty else { throw fault }
+        try run.report(.warning, "\(fault.what); \(fault.advice)")
+        return fault
     }
 
     func obtain() throws(Failure) -> [UInt8] {
@@ -60,7 +71,8 @@ struct AWSDriver: Driver {
         let (choice, name) = (try ValueChoice(run), JSON(run["name"]))
         guard service == .secretsManager else {
             let parameter = try call(["Name": name, "WithDecryption": .bool(true)])["Parameter"] ?? .null
-            return try choice.deliver(Array(parameter.textField("Value").utf8))
+            let isOfRDS = run["name"].hasPrefix("/aws/reference/secretsmanager/rds!")
+            return try choice.deliver(Array(parameter.textField("Value").utf8), isSole: isOfRDS)
         }
         let secret = try call(["SecretId": name])
         let binary = secret["SecretBinary"]?.string.flatMap { Base64.bytes($0) }
@@ -68,6 +80,8 @@ struct AWSDriver: Driver {
         if let binary { return try choice.deliver(binary, isSole: isOfRDS) }
         return try choice.deliver(Array(secret.textField("SecretString").utf8), isSole: isOfRDS)
     }
+
+    func check() throws(Failure) { _ = try obtain() }
 
     /// The leader asks again after two thirds of the time that is reported here.
     private func fetchRegistryLogin() throws(Failure) -> [UInt8] {

@@ -17,9 +17,13 @@ extension DriverRun {
     /// How often a value that may change at any time is read, unless the secret has a schedule.
     static let pollSeconds: Int64 = 300
 
+    /// The same for a value whose replacement locks its users out, so that tasks have the new one within 30 seconds.
+    static let urgentPollSeconds: Int64 = 15
+
     /// The spread keeps the secrets of one deploy from asking in one wave for ever.
-    func planNextPoll() throws(Failure) {
-        if !hasSchedule { try report(.refresh, "+\(Self.pollSeconds - Int64.random(in: 0..<60))") }
+    func planNextPoll(isUrgent: Bool = false) throws(Failure) {
+        let seconds = isUrgent ? Self.urgentPollSeconds : Self.pollSeconds
+        if !hasSchedule { try report(.refresh, "+\(seconds - Int64.random(in: 0..<seconds / 5))") }
     }
 
     /// Writes the set's other fields.
@@ -28,7 +32,11 @@ extension DriverRun {
     func deliver(_ value: [UInt8], withFieldsOf content: JSON, at path: JSONPath = .topLevel) throws(Failure) -> [UInt8]
     {
         var others: [String: String] = [:]
-        for name in fields { others[name] = try content.textField(name, at: path) }
+        for name in fields {
+            do { others[name] = try content.textField(name, at: path) } catch {
+                guard optionalFields.contains(name) else { throw error }
+            }
+        }
         try writeFields(others)
         let text = String(decoding: value, as: UTF8.self)
         guard self["registry-user"].isEmpty else {

@@ -45,8 +45,17 @@ struct HTTPDriver: Driver {
         let (token, header) = (try logIn() ?? run["token"], run["token-header"])
         let scheme = header.lowercased() == "authorization" ? "Bearer " : ""
         let login: StoreClient.Options = token.isEmpty ? [] : [("header", "\(header): \(scheme)\(token)")]
-        return try choice.deliver(request("path", with: login).acceptedBytes())
+        let answer = try request("path", with: login)
+        // The seed's login has just worked, so this says nothing about it.
+        guard answer.status != 401 || run["login-path"].isEmpty else {
+            throw Failure(
+                "the store refused the token from its own login", why: "status 401",
+                try: "check login-json-path and token-header")
+        }
+        return try choice.deliver(answer.acceptedBytes())
     }
+
+    func check() throws(Failure) { _ = try obtain() }
 
     /// The token from the login request; `nil`: the store needs none.
     private func logIn() throws(Failure) -> String? {
@@ -67,7 +76,8 @@ struct HTTPDriver: Driver {
         guard ![400, 401, 403].contains(answer.status) else {
             throw Failure(
                 "the store refused the login", why: "status \(answer.status)",
-                try: "check login-body and the seed token", exit: .refused)
+                try: "check login-body and the seed token", exit: .refused
+            ).ofOwnLogin
         }
         let token = try answer.accepted().textField("", at: path)
         guard token.isOneLine else { throw Failure("the token in the login's answer is not one line") }

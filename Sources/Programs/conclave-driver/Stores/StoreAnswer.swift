@@ -1,3 +1,4 @@
+import DriverContract
 import Text
 
 /// What tells one kind of store from another in messages.
@@ -38,7 +39,7 @@ struct StoreAnswer {
         Failure(
             "\(store.name) limits the rate of requests",
             why: restSeconds.map { "it asks for a pause of \($0) s" } ?? "",
-            try: "wait; if it happens often, ask less often with --rotate-every")
+            try: "wait; if it happens often, ask less often with --rotate-every", exit: .notYet)
     }
 
     private var failure: Failure {
@@ -51,7 +52,8 @@ struct StoreAnswer {
         if let own = store.explain(self) { return own }
         let why = "status \(status)"
         return switch status {
-        case 401: Failure("\(store.name) refused the login", why: why, try: "put a new one into the seed")
+        case 401:
+            Failure("\(store.name) refused the login", why: why, try: "put a new one into the seed", exit: .seedRefused)
         case 403: Failure("\(store.name) denies access to \(subject)", why: why, try: "check the login's rights")
         case 404: Failure("\(store.name) has nothing at \(subject)", why: why, try: "check the address and the path")
         case 500...: Failure("\(store.name) has an outage", why: why, try: "wait until it is back")

@@ -19,13 +19,15 @@ struct StoreClient {
         "plain-http", "whether address may begin with http://, so that the login and the values travel unencrypted",
         defaultValue: false)
 
-    let program: ClientProgram
+    private let program: ClientProgram
     private let run: DriverRun
     private let store: StoreKind
     private let address: String
     private let options: Options
 
-    init(_ run: DriverRun, of store: StoreKind, at given: String, allowsPlainHTTP: Bool) throws(Failure) {
+    init(_ run: DriverRun, of store: StoreKind, at given: String, allowsPlainHTTP: Bool, curl: ClientProgram? = nil)
+        throws(Failure)
+    {
         var address = given
         while address.hasSuffix("/") { address.removeLast() }
         guard Self.isURL(address), !address.contains(where: "@?# ".contains) else {
@@ -59,7 +61,7 @@ struct StoreClient {
             // Without the second, curl would trust the system's authorities too.
             options += [("cacert", authority), ("capath", "/dev/null")]
         }
-        self.program = try ClientProgram(of: run.driver)
+        self.program = if let curl { curl } else { try ClientProgram(of: run.driver) }
         self.run = run
         self.store = store
         self.address = address

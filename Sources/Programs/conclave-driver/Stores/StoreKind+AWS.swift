@@ -1,27 +1,35 @@
+import DriverContract
 import StoreAPIs
 import Text
 
 extension StoreKind {
     /// AWS names most failures in the body, with status 400. Its sentences are not quoted: they may repeat the session token.
-    static func aws(_ service: AWSService) -> StoreKind {
-        StoreKind(name: "AWS", explain: { answer in StoreKind.meaning(of: answer, from: service) })
+    ///
+    /// - Parameter signingFault: the likely cause of a refused signature, if curl is known to sign wrongly.
+    static func aws(_ service: AWSService, signingFault: Failure?) -> StoreKind {
+        StoreKind(name: "AWS", explain: { answer in StoreKind.meaning(of: answer, from: service, signingFault) })
     }
 
-    private static func meaning(of answer: StoreAnswer, from service: AWSService) -> Failure? {
+    private static func meaning(of answer: StoreAnswer, from service: AWSService, _ signingFault: Failure?) -> Failure?
+    {
         // The name may follow a namespace and #, and precede a colon and a URL.
         let type = answer.body?["__type"]?.string?.split(separator: "#").last ?? ""
         let name = String(type.prefix { $0.isASCII && $0.isLetter }.prefix(60))
         let subject = answer.subject
         func failure(_ what: String, try advice: String) -> Failure { Failure(what, why: name, try: advice) }
+        func refusal(_ what: String, try advice: String) -> Failure {
+            Failure(what, why: name, try: advice, exit: .seedRefused)
+        }
         switch name.replacing("Exception", with: "") {
         case "": return nil
         case "Throttling", "TooManyRequests": return answer.rateLimit
         case "UnrecognizedClient", "InvalidClientTokenId", "MissingAuthenticationToken":
-            return failure("AWS does not know the access key", try: "check access-key-id, session-token and region")
+            return refusal("AWS does not know the access key", try: "check access-key-id, session-token and region")
         case "ExpiredToken":
-            return failure("the session token has expired", try: "put a new key and token into the seeds")
+            return refusal("the session token has expired", try: "put a new key and token into the seeds")
         case "InvalidSignature", "IncompleteSignature", "SignatureDoesNotMatch", "RequestExpired":
-            return failure("AWS refused the signature", try: "check secret-access-key, and the managers' clocks")
+            return signingFault
+                ?? refusal("AWS refused the signature", try: "check secret-access-key, and the managers' clocks")
         case "AccessDenied", "NotAuthorized", "OptInRequired":
             return failure(
                 "AWS denies access to \(subject)",

@@ -16,7 +16,9 @@ struct ValueChoice {
             Setting(
                 "sole", "whether the earlier value stops working as soon as the store has a new one",
                 .choice(["true", "false"]), defaultValue: ""
-            ).explained("A new value then goes to all tasks at once, and is never rolled back."),
+            ).explained(
+                "The value is then fetched every 15 seconds. A new one goes to all tasks at once, and is never rolled back."
+            ),
             .registryUser,
         ]
     }
@@ -57,7 +59,7 @@ struct ValueChoice {
         var value = document
         if !takesWhole { value = try run.chosenValue(in: content, at: path) }
         if run["sole"].isEmpty ? isSole : run.isOn("sole") { try run.report(.kind, "sole") }
-        try run.planNextPoll()
+        try run.planNextPoll(isUrgent: isSole || run.isOn("sole"))
         return try run.deliver(value, withFieldsOf: content, at: path)
     }
 }

@@ -9,6 +9,8 @@ enum CredentialCommands {
         discussion: """
             Test a secret's current credential now, as the leader does every few minutes. After a login is refused, \
             the leader stops its automatic checks so that the account is not locked out; this command tries once more.
+
+            With the drivers aws and http, the command fetches the value and its fields, and stores nothing.
             """,
         flags: [Flags.noOutput], arguments: [Argument("SECRET", .several, offering: [.secrets])]
     ) { session throws(Failure) in

@@ -20,8 +20,8 @@ enum RotateCommand {
             .boolean(
                 "force", nil,
                 """
-                Accept content that was rolled back, skip a pause that the driver asked for, and let a failing \
-                retirement use the current options
+                Accept content that was rolled back, skip a pause that the driver asked for, try a login that \
+                was refused for another secret, and let a failing retirement use the current options
                 """),
         ],
         arguments: [Argument("SECRET", .several, offering: [.secrets])]

@@ -7,6 +7,8 @@ import Wire
 /// Waits for the driver runs that a command has triggered, and reverts a setup that does not work.
 struct RotationWatch {
     let session: Session
+    /// Whether a store's rate limit is waited out, as a deploy does. Otherwise it is reported as the run's failure.
+    var outwaitsLimits = false
 
     /// Enough for an `obtain` and a `prepare` that take the default `--hook-timeout`, behind another run.
     private static let patience = Duration.seconds(100)
@@ -19,11 +21,18 @@ struct RotationWatch {
         let isSlow = DriverTraits.of(secret.driverName).placesOrders
         if isSlow { session.printNote("Ordering the certificate of \(secret.name); DNS may take some minutes") }
         let limit = session.parsed.isGiven("timeout") ? nil : isSlow ? .seconds(7300) : Self.patience
-        let missing = try session.poll(for: limit, firstPause: .milliseconds(5)) { (ask) throws(Failure) in
+        var (isDelayed, isAnnounced) = (false, false)
+        func look(_ ask: Session.Asking) throws(Failure) -> String? {
             guard case .secrets(let list)? = try ask(.listSecrets(session.objectRequest(reference))).result else {
                 throw .unexpected
             }
             secret = list.secrets.first?.secret ?? Secret()
+            if secret.isDelayedByStore {
+                guard outwaitsLimits else { return nil }
+                isDelayed = true
+                if !isAnnounced { isAnnounced = announceDelay(of: secret) }
+                return "its store limits the rate of requests"
+            }
             let isAsked = secret.rotation?.asked ?? .zero != .zero
             guard isAsked || list.secrets.first?.rollout == .preparing else { return nil }
             guard secret.rotation?.isServerStopped != true else {
@@ -31,6 +40,12 @@ struct RotationWatch {
             }
             return isAsked ? "the leader has no value yet" : "the prepare hook has not finished"
         }
+        var missing: String?
+        // The leader ends a delay that lasts too long.
+        repeat {
+            isDelayed = false
+            missing = try session.poll(for: limit, firstPause: .milliseconds(5), look)
+        } while missing != nil && isDelayed && limit != nil
         if let missing {
             throw Failure(
                 .timedOut, "the rotation of \(reference) has not finished yet, and continues", why: missing,
@@ -40,6 +55,14 @@ struct RotationWatch {
         guard status.error.isEmpty else { throw Self.failure(failed, saying: status.fault) }
         if !status.warning.isEmpty { session.printWarning("\(secret.name): \(status.warning)") }
         return secret
+    }
+
+    /// - Returns: `false`: the pause is over, and the secret only waits for its turn.
+    private func announceDelay(of secret: Secret) -> Bool {
+        guard let end = secret.rotation?.restsUntil, end.rawValue > Session.wallClock else { return false }
+        session.printNote(
+            "Waiting until \(end.wholeSecondsText): the store of \(secret.name) limits the rate of requests")
+        return true
     }
 
     /// Waits for the first run with a driver's new settings. If it fails, the secret is as it was before.

@@ -180,8 +180,9 @@ struct StackDeployment {
     /// A deploy removes no secret, so a secret that is no longer in the files keeps getting new values.
     private func noteLeftDrivers(in objects: StackObjects) {
         let declared = Set(definition.secrets.map { $0.name.lowercased() })
-        for (name, held) in objects.secrets.sorted(by: { $0.key < $1.key })
-        where held.secret.spec?.driver != nil && !declared.contains(name.lowercased()) {
+        for (name, held) in objects.secrets.sorted(by: { $0.key < $1.key }) where !declared.contains(name.lowercased())
+        {
+            guard held.secret.spec?.driver != nil || declared.contains(held.secret.head.lowercased()) else { continue }
             session.printNote(
                 "Secret \(name) is not in the files, and its driver still renews it; to remove it: conclave secret rm \(name)"
             )

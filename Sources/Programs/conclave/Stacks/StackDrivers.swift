@@ -1,6 +1,7 @@
 import Compose
 import DriverContract
 import Model
+import Store
 import Wire
 
 /// The first step of deploying a stack whose drivers are new or changed: their secrets get values before any service is
@@ -28,7 +29,9 @@ struct StackDrivers {
         var seeds: Set<String> = []
         for item in definition.secrets.reversed() where item.isSent {
             guard !ordered.contains(item.name) else {
-                if let old = held[item.name.lowercased()], needsRun(item), !Self.differs(item, from: old) {
+                if let old = held[item.name.lowercased()], needsRun(item), !Self.differs(item, from: old),
+                    !old.isDelayedByStore
+                {
                     repeated.insert(item.name)
                 }
                 continue
@@ -65,13 +68,14 @@ struct StackDrivers {
     static func awaitOrderedValues(of stack: String, _ definition: StackDefinition, _ session: Session) throws(Failure)
     {
         let ordered = orderedSecrets(of: stack, definition)
+        let watch = RotationWatch(session: session, outwaitsLimits: true)
         for item in definition.secrets where item.source == .driver && ordered.contains(item.name) {
             let secret = try SecretCommands.findSecret(item.name, session).secret ?? Secret()
             let state = secret[version: secret.completed].map {
                 secret.hasCredential($0.number) ? $0.credential : .prepared
             }
             guard state != .prepared || secret.rotation?.asked != .zero else { continue }
-            _ = try RotationWatch(session: session).awaitRun(of: item.name, failed: "secret \(item.name) got no value")
+            _ = try watch.awaitRun(of: item.name, failed: "secret \(item.name) got no value")
         }
     }
 
@@ -88,7 +92,8 @@ struct StackDrivers {
     static func awaitRestoredValues(of secrets: [Secret], _ session: Session) throws(Failure) -> Int32 {
         for secret in secrets where secret.rotation?.isServerStopped != true {
             let failed = "secret \(secret.name) has its earlier settings, but got no value with them"
-            let new = try RotationWatch(session: session).awaitRun(of: secret.name, failed: failed)
+            let new = try RotationWatch(session: session, outwaitsLimits: true).awaitRun(
+                of: secret.name, failed: failed)
             guard let rollout = new.rotation?.rolloutID, rollout != .none else { continue }
             let code = try RolloutWatch.followRollout(rollout, session)
             guard code == 0 else { return code }
@@ -100,12 +105,12 @@ struct StackDrivers {
     ///
     /// - Returns: the rollouts that the runs have begun.
     func awaitValues() throws(Failure) -> [RolloutID] {
-        let watch = RotationWatch(session: session)
+        let watch = RotationWatch(session: session, outwaitsLimits: true)
         var rollouts: [RolloutID] = []
         do throws(Failure) {
             for item in items where awaited.contains(item.name) {
                 let old = held[item.name.lowercased()]
-                if let old, !Self.differs(item, from: old) { try RotateCommand.askForRun(of: old, session) }
+                if let old, !Self.differs(item, from: old) { try repeatRun(of: old) }
                 let new = try watch.awaitRun(of: item.name, failed: "secret \(item.name) got no value")
                 if let id = new.standing?.rolloutID, old != nil, id != old?.standing?.rolloutID { rollouts.append(id) }
             }
@@ -114,6 +119,14 @@ struct StackDrivers {
             throw Failure(.unspecified, error.message, why: error.why, try: error.advice)
         }
         return rollouts
+    }
+
+    /// An earlier deploy may have been interrupted while a store delayed it. If its request is over, the store's pause
+    /// would refuse a new one; a forced run learns the pause anew, and is delayed by it.
+    private func repeatRun(of secret: Secret) throws(Failure) {
+        guard !secret.isDelayedByStore else { return }
+        let isResting = secret.driverTraits.readsStore && secret.rotation?.restsUntil ?? .zero != .zero
+        try RotateCommand.askForRun(of: secret, change: VersionChange { $0.force = isResting }, session)
     }
 
     /// Undoes the step as far as possible, after it or the rest of the deploy was refused.

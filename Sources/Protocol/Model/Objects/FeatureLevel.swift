@@ -92,6 +92,8 @@ package enum FeatureLevel {
     package static let stoppedStacks: UInt32 = 13
     /// The rollback of a stack restores the settings of its drivers.
     package static let driverRollbacks: UInt32 = 13
+    /// A set remembers the members that its stack's files no longer have.
+    package static let leftMembers: UInt32 = 13
     /// Values in logs are recorded, and programs' output is masked also where they have encoded a value.
     package static let maskedOutput: UInt32 = 13
     /// An expired permit counts as removed, no past access is forgotten, and a deployer's driver stays off loopback.

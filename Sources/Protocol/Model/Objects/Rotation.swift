@@ -68,6 +68,8 @@ public struct RotationStatus: Message {
     public var serverStarted = Timestamp.zero
     /// Only in a reply: the driver's server is stopped, so runs wait for its start.
     public var isServerStopped = false
+    /// The fields of the members that the stack's last deploy did not have. Level 13.
+    public var leftFields: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -92,6 +94,7 @@ public struct RotationStatus: Message {
         try coder.uint64(16, "recorded", &recorded)
         try coder.uint64(17, "server_started", &serverStarted)
         try coder.bool(18, "is_server_stopped", &isServerStopped)
+        try coder.strings(19, "left_fields", &leftFields)
         try coder.unknown(&unknown)
     }
 }

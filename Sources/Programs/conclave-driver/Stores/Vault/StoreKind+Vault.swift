@@ -25,7 +25,8 @@ extension StoreAnswer {
             Failure("Vault is sealed", try: "vault operator unseal", exit: .away)
         case 403 where errors.contains("invalid token"):
             Failure(
-                "Vault refused the token", why: "it is wrong, revoked or expired", try: "put a new one into the seed"
+                "Vault refused the token", why: "it is wrong, revoked or expired", try: "put a new one into the seed",
+                exit: .seedRefused
             ).ofOwnLogin
         case 403:
             Failure(

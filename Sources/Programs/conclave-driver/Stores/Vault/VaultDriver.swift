@@ -15,7 +15,7 @@ struct VaultDriver: Driver {
         """,
         """
         With MOUNT/static-creds/ROLE, the value is the password of a fixed user, and the field \
-        username is optional. It is fetched when the server changes it, and every five minutes.
+        username is optional. It is fetched when the server changes it, and every 15 seconds.
         """,
         """
         With MOUNT/issue/ROLE (PKI), the value is a certificate followed by its chain. The field key \
@@ -134,7 +134,8 @@ extension VaultDriver {
         let data = try readData()
         // Vault changes the password some seconds after its `ttl`, or at any time on request.
         try run.report(.kind, "sole")
-        try run.report(.refresh, "+\(min(data.limitField("ttl") ?? 0, DriverRun.pollSeconds - 1) + 1)")
+        let longest = run.hasSchedule ? DriverRun.pollSeconds : DriverRun.urgentPollSeconds
+        try run.report(.refresh, "+\(min(data.limitField("ttl") ?? 0, longest - 1) + 1)")
         return try deliver(data, main: "password")
     }
 

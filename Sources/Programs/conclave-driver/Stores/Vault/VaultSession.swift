@@ -57,6 +57,7 @@ struct VaultSession {
         hasLimitedUses = facts.limitField("num_uses") != nil
         if facts["renewable"] == true {
             let renewed = try client.request("auth/token/renew-self", body: [:])
+            guard renewed.status != 429 else { throw renewed.rateLimit }
             tokenSeconds = renewed.body?["auth"]?.limitField("lease_duration") ?? tokenSeconds
         }
         let cure = "give the seed a token with -period=24h, or use AppRole"
