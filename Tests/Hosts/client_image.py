@@ -120,6 +120,7 @@ class Pipelines:
         return self.key.token(common | claims)
 
     def commit(self, program):
+        self.commit_id = secrets.token_hex(20)
         self.ann.save("shop/Dockerfile", f"FROM standin\nCMD {json.dumps(['sh', '-c', program])}\n")
 
     def step(self, script, variables):
@@ -132,7 +133,7 @@ class Pipelines:
     def forget_image(self, variables):
         """The node shares the runner's engine, and must pull all the same."""
         if "IMAGE" in variables:
-            self.ann.must(f"docker rmi {variables['IMAGE'].partition('@')[0]}")
+            self.ann.must(f"docker rmi {variables['IMAGE'].partition('@')[0]}:{self.commit_id}")
 
     def hub(self):
         temp = Path(self.ann.must(f"mktemp -d -p {self.ann.home}"))
@@ -143,6 +144,7 @@ class Pipelines:
         variables = workflow["env"] | {
             "PATH": self.own["PATH"].partition(":")[2],
             "RUNNER_TEMP": str(temp),
+            "GITHUB_SHA": self.commit_id,
             "GITHUB_ENV": f"{temp}/env",
             "GITHUB_PATH": f"{temp}/path",
             "ACTIONS_ID_TOKEN_REQUEST_URL": "http://203.0.113.7:8701/token?v=2",
@@ -161,7 +163,7 @@ class Pipelines:
     def lab(self):
         variables = {"CI_REGISTRY": HOST, "CI_REGISTRY_IMAGE": REGISTRY, "CONCLAVE_CLUSTER": self.public}
         variables |= {"CI_REGISTRY_USER": "ci", "CI_REGISTRY_PASSWORD": PASSWORD, "CONCLAVE_AUDIENCE": self.audience}
-        variables |= {"CI_DEPLOY_USER": "ci", "CI_DEPLOY_PASSWORD": PASSWORD}
+        variables |= {"CI_DEPLOY_USER": "ci", "CI_DEPLOY_PASSWORD": PASSWORD, "CI_COMMIT_SHA": self.commit_id}
         build, deploy = (yaml.safe_load(self.files["lab"])[name] for name in ["build", "deploy"])
 
         def expanded(text):
@@ -182,6 +184,10 @@ class Pipelines:
         return self.step(f"echo {script} | {start}", variables)
 
 
+def api_of(image):
+    return image.partition("@")[0].replace(HOST, f"{HOST}/v2")
+
+
 def run_pipelines(engine, with_failures=True):
     with laptop(engine) as (cluster, ann):
         start_registry(cluster)
@@ -190,6 +196,7 @@ def run_pipelines(engine, with_failures=True):
             ann.must("docker load --input conclave-1-client.tar")
         ann.must(f"REGISTRY={REGISTRY}\n{blocks('CI.md', 'sh')[0]}rm .docker/config.json")
         pipelines = Pipelines(cluster, ann)
+        deployed = []
         for run in [pipelines.hub, pipelines.lab]:
             name = run.__name__
             pipelines.commit(f"echo {name} >/edition; exec sleep 1000")
@@ -200,11 +207,20 @@ def run_pipelines(engine, with_failures=True):
             )
             expect(re.fullmatch(rf"{REGISTRY}(/shop)?@sha256:\w{{64}}", image), "the service names a digest", image)
             expect(cluster.must("m1", "conclave exec shop_web.1 cat /edition") == name, "the job's image runs")
+            deployed.append(image)
+            tags = cluster.must("m1", f"{CURL} -u ci:{PASSWORD} {api_of(image)}/tags/list")
+            expect(json.loads(tags)["tags"] == [pipelines.commit_id], "its only tag is the commit's ID", tags)
         for run in [pipelines.hub, pipelines.lab] if with_failures else []:
             name = run.__name__
             pipelines.commit(f"echo no database for $((6 * 7)) {name}; exit 1")
             code, errors = run()
             expect(code and f"no database for 42 {name}" in errors, f"the job of {name} fails with the cause", errors)
+        cluster.must("m1", f"{registry_program()} garbage-collect --delete-untagged registry.yml")
+        for image in deployed:
+            accept = "Accept: application/vnd.docker.distribution.manifest.v2+json"
+            manifest = f"{api_of(image)}/manifests/{image.partition('@')[2]}"
+            code, said = cluster.run("m1", f"{CURL} -u ci:{PASSWORD} -H '{accept}' {manifest}")
+            expect(code == 0, "a deployed image outlives the collection of untagged ones", said)
 
 
 def ci_short():
@@ -215,6 +231,8 @@ def ci_short():
         [actionlint.strip(), "-"], input=blocks("CI.md", "yaml")[0], capture_output=True, text=True, check=False
     )
     expect(judged.returncode == 0, "actionlint accepts the workflow", judged.stdout + judged.stderr)
+    hub, lab = map(yaml.safe_load, blocks("CI.md", "yaml"))
+    expect(isinstance(hub["concurrency"], str) and lab["deploy"]["resource_group"], "deploys run one at a time")
     run_pipelines("docker", with_failures=False)
 
 
