@@ -178,8 +178,8 @@ let targets: [Target] = [
         "Sources/Runners/HostNetworking", "Bytes", "ContainerRunning", "Cryptography", "DockerJSON", "HTTP",
         "HostAccess", "Model", "NameService", "Networking", "Platform", "Supervision", "Text", "Wire"),
     module(
-        "Sources/Runners/HookRunning", "Bytes", "DriverContract", "HostAccess", "HostNetworking", "Model", "Platform",
-        "TaskHelper", "Wire"),
+        "Sources/Runners/HookRunning", "Bytes", "DockerJSON", "DriverContract", "HostAccess", "HostNetworking", "Model",
+        "Platform", "TaskHelper", "Wire"),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Model", "Wire"),
     module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Model", "Platform", "Wire"),
@@ -221,8 +221,8 @@ let targets: [Target] = [
         "Sources/Programs/conclave-driver", "Bytes", "Certificates", "CommandLine", "Cryptography", "DockerJSON",
         "DomainNames", "DriverContract", "HostChecks", "Model", "Registries", "StoreAPIs", "Text", "WebTokens"),
     program(
-        "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "DockerAPI", "HTTP", "HTTPServing",
-        "Linux", "Model", "Platform", "Registries", "Text", "Wire"),
+        "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "DockerAPI", "DockerJSON", "HTTP",
+        "HTTPServing", "Linux", "Model", "Platform", "Registries", "Text", "Wire"),
     program("Sources/Programs/conclave-net", "CSockets", "CommandLine", "NameService"),
     program(
         "Sources/Programs/conclave-volumes", "Bytes", "Client", "CommandLine", "HTTPServing", "Linux", "Model",

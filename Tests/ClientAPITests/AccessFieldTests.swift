@@ -11,7 +11,7 @@ import Wire
     /// at the others. A field that is added to the protocol must be decided on, and then listed.
     private static let classes = [
         "Request": "id known timeout_ms | stale actor via digest page caller task",
-        "GetStatus": "local |", "WatchEvents": "since until |", "ListObjects": "| references filters",
+        "GetStatus": "local | checks_images", "WatchEvents": "since until |", "ListObjects": "| references filters",
         "Filter": "| key values",
         "ListTasks": "nodes filters | services references secret config grants", "DeleteObject": "| reference",
         "LogIn": "note | proof user key",
@@ -48,7 +48,7 @@ import Wire
         "ConfigSpec": "keep templating | name labels",
         "Driver": "| name options", "RotationSpec": "schedule rollout | seeds hook_options members",
         "VersionChange":
-            "note expires recipe rollback version rollout force retire rotate checks retires_old | along next_rotation",
+            "note expires recipe rollback version rollout force retire rotate checks retires_old trial | along next_rotation",
         "SourceVersion": "version previous attempt returning trial next templates named | secret_id config_id",
         "NetworkSpec": "internal attachable options | name labels driver subnet",
         "FileTarget": "name uid gid mode variable |", "Reaction": "verify signal command restart timeout_ms silent |",

@@ -36,7 +36,7 @@ final class RequestBench {
         case page
         case forward(over: ChannelID)
         case confirm, list, seal, propose, transferLeadership
-        case verifyToken, recordAccess
+        case verifyToken, recordAccess, checkImages
         case makeToken(Role)
         case removeMember(MemberID)
         case showToken(Role)
@@ -116,6 +116,7 @@ final class RequestBench {
         case .transferLeadership: return .transferLeadership
         case .verifyToken(let number, _, _, _): return note(.verifyToken, number)
         case .recordAccess: return .recordAccess
+        case .checkImages: return .checkImages
         case .showToken(let handle, let stream):
             let role = manager.store.cluster?.tokens.first { $0.handle == handle }?.role
             return send(.showToken(role ?? .unspecified), on: stream)

@@ -22,6 +22,10 @@ struct TeamTests {
         try expectHostScenarios("ci-short")
     }
 
+    @Test func `a registry with its own authority is trusted, and a laptop's untried login waits`() throws {
+        try expectHostScenarios("own-authority")
+    }
+
     @Test func `no allowance leads further than it says, and a leaver is really gone`() throws {
         try expectHostScenarios("detours")
     }

@@ -284,7 +284,7 @@ struct SlowFaultTests {
             checks.exchange(lacking: lacking, with: try #require(world.store.node(World.node(number))), world.store)
         }
         #expect([0, 599, 600, 86_999].map { check(at: $0, .available) } == [false, false, true, false])
-        #expect(check(at: 87_000, .missing) && check(at: 87_300, .unknown))
+        #expect(check(at: 87_000, .missing) && check(at: 87_300, .unknown("no route")))
         #expect(try report([image], from: 1) == [] && report([], from: 2) == [image])
         #expect(checks.problems(in: world.store).isEmpty)
         _ = try report([image], from: 2)

@@ -16,17 +16,22 @@ import Text
         #expect(RegistrySecret.secretName("r.test:5000", stack: "s") == "s_registry-r.test-5000")
     }
 
-    @Test func `a login replaces the stored one unless the registry has only refused it`() throws {
+    @Test func `a login replaces the stored one only if it has resolved an image, and waits without a verdict`() {
         let (works, refused) = (TagLookup.Outcome.digest("sha256:1"), TagLookup.Outcome.refused(.login))
-        let cases: [([TagLookup.Outcome], isKeptOut: Bool)] = [
-            ([works], false), ([refused], true), ([refused, works], false), ([.unknown("no route")], false),
-            ([.unknown(TagLookup.missingTag), refused], true), ([refused, .refused(.rateLimit)], true),
+        let missing = TagLookup.Outcome.unknown(TagLookup.missingTag)
+        let cases: [([TagLookup.Outcome], LoginVerdict.Fate)] = [
+            ([works], .stored), ([refused], .dropped), ([refused, works], .stored), ([.unknown("no route")], .waiting),
+            ([missing, refused], .dropped), ([refused, .refused(.rateLimit)], .dropped), ([missing, works], .stored),
+            ([missing], .waiting), ([.refused(.rateLimit)], .waiting), ([.away("status 503")], .waiting),
+            ([], .waiting),
         ]
-        for (answers, isKeptOut) in cases {
+        for (answers, fate) in cases {
             var left = answers[...]
-            let images = answers.map { _ in ImageName("r.test/app") }
-            let objection = try RegistrySecret.objection(toLoginFor: images) { _ in left.removeFirst() }
-            #expect((objection != nil) == isKeptOut, "\(answers)")
+            let verdict = LoginVerdict(trying: answers.map { _ in ImageName("r.test/app") }) { _ in left.removeFirst() }
+            #expect(verdict.fate(hasStored: true) { true } == fate, "\(answers)")
+            #expect(verdict.fate(hasStored: false) { true } == .stored)
+            #expect(verdict.fate(hasStored: true) { false } == (fate == .dropped ? .dropped : .stored))
+            #expect((verdict.warning(about: "login", fate) == nil) == (fate == .stored))
         }
     }
 

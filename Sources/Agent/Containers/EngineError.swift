@@ -17,7 +17,7 @@ package enum EngineError: Error, Equatable {
     var isRemoved: Bool { isMissing || status == 409 }
 
     /// For a pull: whether the registry lacks the image.
-    var meansMissingImage: Bool { isMissing || status != nil && RegistryRefusal.meansMissing(description) }
+    package var meansMissingImage: Bool { isMissing || status != nil && RegistryRefusal.meansMissing(description) }
 
     /// For a pull: whether the image's index lacks the engine's platform, in Docker's, containerd's or Podman's words.
     var meansMissingPlatform: Bool {

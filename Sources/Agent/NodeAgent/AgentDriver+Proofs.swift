@@ -47,6 +47,8 @@ extension AgentDriver {
         launch.spec = successor?.spec ?? TaskSpec { $0.container = ContainerSpec() }
         launch.spec.container?.image = question.image
         launch.spec.container?.lookup = question.lookup
+        launch.spec.container?.registry = question.login.map { login in SecretReference { $0.secretID = login.secretID }
+        }
         launch.networks = successor?.networks ?? []
         launch.earlierImage = successor?.earlierImage
         launch.mayPassOn = successor?.mayPassOn == true

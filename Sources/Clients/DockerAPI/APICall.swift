@@ -1,3 +1,4 @@
+import DockerJSON
 import DockerSpecs
 import Model
 import Text
@@ -54,6 +55,10 @@ package final class APICall {
     let host: HostInfo
     /// The deploy of a stack that the request is a part of.
     package var deploy: StackDeploys.Deploy?
+    /// Gives this host's certificates for a registry.
+    package var findCertificates: (String) -> RegistryCertificates = { _ in RegistryCertificates() }
+    /// Whether the daemon is on this host, so that a login may cross the network as it does for that host's engine.
+    package var isOnNode = false
     /// The total time spent in pauses.
     private(set) var waited = Duration.zero
     /// The container that the request waits for. After a pause it is looked up by name, since a lookup by ID lists all

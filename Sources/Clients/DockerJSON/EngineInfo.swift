@@ -10,6 +10,11 @@ package struct EngineInfo: Sendable {
     package var logDriver: String
     /// Where images, containers and volumes are kept; any of them may be a disk of its own.
     package var folders: [String]
+    /// The names and address ranges of the registries that it also uses without a trusted certificate, or without TLS.
+    package var insecureRegistries: [String]
+
+    /// They travel in every status, and in a variable.
+    private static let mostInsecureRegistries = 128
 
     package init(dockerJSON answer: JSON) {
         let options = (answer["SecurityOptions"]?.array ?? []).compactMap { $0.string }
@@ -17,6 +22,13 @@ package struct EngineInfo: Sendable {
         isRootless = options.contains("name=rootless") || answer["Rootless"]?.bool == true
         logDriver = answer["LoggingDriver"]?.string ?? ""
         imagesFolder = "\(root)/\(answer["Driver"]?.string ?? "")-images"
+        let indexes = answer["RegistryConfig"]?["IndexConfigs"]?.object ?? JSONObject()
+        let names = zip(indexes.keys, indexes.values).filter { $1["Secure"]?.bool == false }.map(\.0)
+        let ranges = answer["RegistryConfig"]?["InsecureRegistryCIDRs"]?.array?.compactMap(\.string) ?? []
+        let plain = (names + ranges).filter { name in
+            name.utf8.count < 256 && name.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f }
+        }
+        insecureRegistries = Array(plain.prefix(Self.mostInsecureRegistries))
         let usesContainerd = (answer["DriverStatus"]?.array ?? []).contains {
             $0.array?.last?.string?.hasPrefix("io.containerd.snapshotter") == true
         }

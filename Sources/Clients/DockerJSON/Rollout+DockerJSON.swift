@@ -32,6 +32,7 @@ extension Versioned {
     private func state(of number: UInt64, current: UInt64, _ rollout: RolloutState) -> String {
         if number == completed { return current == number ? "current" : "being replaced" }
         if number == current { return "rolling out" }
+        if number == standing?.untried { return "untried" }
         if self[version: number]?.rolledBack == true,
             number != newest?.number || rollout != .staged && rollout != .rollingBack
         {

@@ -9,7 +9,11 @@ package enum RegistrySecret {
     private static let label = SecretSpec.registryLabel
 
     /// The request that stores a login, where `held` is the secret that has the spec's name now.
-    package static func storing(_ login: SecretBox, as spec: SecretSpec, held: Secret?) throws(Failure) -> Operation {
+    ///
+    /// - Parameter isUntried: whether the login is to wait beside a stored one.
+    package static func storing(_ login: SecretBox, as spec: SecretSpec, held: Secret?, isUntried: Bool) throws(Failure)
+        -> Operation
+    {
         guard let held else {
             return .putSecret(PutSecret { ($0.spec, $0.value) = (spec, login) })
         }
@@ -18,7 +22,9 @@ package enum RegistrySecret {
                 .conflict, "secret \(spec.name) exists and is not a login for \((spec.labels[label] ?? "").printable)",
                 try: "conclave secret inspect \(spec.name)")
         }
-        return .replaceSecret(ReplaceSecret { ($0.reference, $0.value) = (held.id.description, login) })
+        var replace = ReplaceSecret { ($0.reference, $0.value) = (held.id.description, login) }
+        if isUntried { replace.change = VersionChange { $0.trial = .untried } }
+        return .replaceSecret(replace)
     }
 
     /// The name of the secret that holds the login to a registry or a repository. One that would be too long, as for
@@ -45,29 +51,5 @@ package enum RegistrySecret {
         func host(_ spec: ContainerSpec) -> String { RegistryLogin.host(ImageName(spec.image).registry) }
         let isSame = held.map(host) == host(container)
         container.registry = isSame ? held?.registry : nil
-    }
-}
-
-extension RegistrySecret {
-    /// Why a login must not replace the one that services share; `nil`: it may.
-    ///
-    /// It may once it has resolved an image. If no answer says anything about it, the nodes may have a route that the
-    /// caller lacks, and the stored login may have expired.
-    ///
-    /// - Parameter images: those that the login is for, and those that run with the stored one.
-    package static func objection(
-        toLoginFor images: [ImageName], lookUp: (ImageName) throws(Failure) -> TagLookup.Outcome
-    ) throws(Failure) -> String? {
-        var objection: String?
-        for image in images {
-            switch try lookUp(image) {
-            case .digest: return nil
-            case .refused(.login): objection = "the registry refuses the new login for \(image.reference)"
-            case .refused: return objection
-            case .unknown(TagLookup.missingTag): continue
-            case .unknown, .away: return objection
-            }
-        }
-        return objection
     }
 }

@@ -33,10 +33,18 @@ package struct TagLookup {
         }
     }
 
+    /// A way to speak to the registry.
+    private struct Route {
+        var scheme = "https"
+        /// Sets of options for TLS, of which the first that fits is used.
+        var choices: [Options]
+    }
+
     package typealias Options = [(name: String, value: String?)]
 
     let image: ImageName
     let login: RegistryLogin?
+    let trust: RegistryTrust
     let send: (Options) throws(Failure) -> RegistryResponse
 
     package static let curl = [
@@ -51,18 +59,21 @@ package struct TagLookup {
         "docker.distribution.manifest.v2",
     ].map { "application/vnd.\($0)+json" }.joined(separator: ", ")
 
-    /// What curl says of a registry that answers with a certificate that this machine does not trust, or without TLS.
+    /// What curl says of a registry that answers with a certificate that this machine does not trust, wants one that
+    /// this machine lacks, or answers without TLS.
     private static let tlsComplaints = [
-        "curl: (51)", "curl: (60)", "curl: (77)", "wrong version number", "packet length too long",
-        "unexpected TLS packet",
+        "curl: (51)", "curl: (58)", "curl: (60)", "curl: (77)", "wrong version number", "packet length too long",
+        "unexpected TLS packet", " alert ",
     ]
 
     /// - Parameter send: runs `curl` with the `configuration` of its options.
     package init(
-        image: ImageName, login: RegistryLogin?, send: @escaping (Options) throws(Failure) -> RegistryResponse
+        image: ImageName, login: RegistryLogin?, trust: RegistryTrust = RegistryTrust(),
+        send: @escaping (Options) throws(Failure) -> RegistryResponse
     ) {
         self.image = image
         self.login = login
+        self.trust = trust
         self.send = send
     }
 
@@ -84,12 +95,18 @@ package struct TagLookup {
     private static func outcome(of failure: Failure) -> Outcome {
         // `env` starts curl, and complains if there is none.
         let hasCurlRun = failure.code == .unavailable && !failure.message.hasPrefix("env: ")
-        let hasAnswered = tlsComplaints.contains { failure.message.contains($0) }
-        return hasCurlRun && !hasAnswered ? .away(failure.message) : .unknown(failure.message)
+        return hasCurlRun && !isOfTLS(failure.message) ? .away(failure.message) : .unknown(failure.message)
+    }
+
+    private static func isOfTLS(_ complaint: String) -> Bool { tlsComplaints.contains { complaint.contains($0) } }
+
+    /// Whether an insecure registry would cause the complaint. One without TLS may have nothing on the port of HTTPS.
+    package static func mayBeInsecure(_ complaint: String) -> Bool {
+        isOfTLS(complaint) || ["curl: (7)", "curl: (35)"].contains { complaint.contains($0) }
     }
 
     private var isUsual: Bool { RegistryLogin.host(image.registry) == ImageName.usualRegistry }
-    /// Only a registry on this machine is asked without TLS, as by Docker.
+    /// A registry on this machine is asked without TLS first, and without a proxy.
     private var isLocal: Bool { ["localhost", "127.0.0.1"].contains(image.registry.prefix { $0 != ":" }) }
 
     private var repository: String {
@@ -98,27 +115,68 @@ package struct TagLookup {
         return isUsual && !path.contains("/") ? "library/\(path)" : path
     }
 
+    private var host: String { isUsual ? "registry-1.\(ImageName.usualRegistry)" : image.registry }
+
+    /// Like an engine, falls back to an unverified certificate and then to plain HTTP, if the registry is insecure.
     private func askRegistry() throws(Failure) -> RegistryResponse {
-        if isLocal, let response = try? askForManifest(scheme: "http"), response.status != 400 { return response }
-        return try askForManifest(scheme: "https")
+        let plain = Route(scheme: "http", choices: trust.verifiedOptions)
+        if isLocal, let response = try? askForManifest(by: plain), response.status != 400 { return response }
+        do throws(Failure) {
+            return try askForManifest(by: Route(choices: trust.verifiedOptions))
+        } catch {
+            guard Self.mayBeInsecure(error.message) else { throw error }
+            let (insecure, unverified) = (trust.findInsecure(), Route(choices: trust.unverifiedOptions))
+            for route in isLocal ? [unverified] : [unverified, plain] where isInsecure(among: insecure, by: route) {
+                // A server of HTTPS answers a plain request with 400.
+                if let response = try? askForManifest(by: route), response.status != 400 { return response }
+            }
+            throw error
+        }
     }
 
-    private func askForManifest(scheme: String) throws(Failure) -> RegistryResponse {
-        let host = isUsual ? "registry-1.\(ImageName.usualRegistry)" : image.registry
+    private func isInsecure(among insecure: [String], by route: Route) -> Bool {
+        if insecure.contains(where: { RegistryTrust.isCovered(image, by: $0) }) { return true }
+        let ranges = insecure.compactMap { Subnet($0) }
+        guard !ranges.isEmpty, let address = IPv4Address(endpoint: host) ?? findAddress(by: route) else { return false }
+        return ranges.contains { $0.contains(address) }
+    }
+
+    /// Lets curl resolve the registry's name, which would block a gateway's loop. No login is sent.
+    private func findAddress(by route: Route) -> IPv4Address? {
+        let options: Options = [("head", nil), ("noproxy", "*"), ("ipv4", nil), ("write-out", "%{remote_ip}")]
+        let response = try? request(target("\(route.scheme)://\(host)/v2/", route) + options, by: route)
+        return response.flatMap { IPv4Address($0.body) }
+    }
+
+    private func askForManifest(by route: Route) throws(Failure) -> RegistryResponse {
+        let reference = image.digest ?? image.tag ?? "latest"
         let head: Options =
-            target("\(scheme)://\(host)/v2/\(repository)/manifests/\(image.digest ?? image.tag ?? "latest")")
+            target("\(route.scheme)://\(host)/v2/\(repository)/manifests/\(reference)", route)
             + [("head", nil), ("location", nil), ("header", "Accept: \(Self.accepted)")]
-        let first = try send(head)
+        let first = try request(head, by: route)
         guard first.status == 401 else { return first }
-        guard let challenge = first.bearerChallenge else { return password.isEmpty ? first : try send(head + password) }
-        let grant = try send(tokenRequest(challenge))
+        guard let challenge = first.bearerChallenge else {
+            return password.isEmpty ? first : try request(head + password, by: route)
+        }
+        let grant = try request(tokenRequest(challenge, route), by: route)
         let answer = try? JSON.read(Array(grant.body.utf8))
         guard let token = answer?["token"]?.string ?? answer?["access_token"]?.string else { return grant }
-        return try send(head + [("oauth2-bearer", token)])
+        return try request(head + [("oauth2-bearer", token)], by: route)
     }
 
-    private func target(_ url: String) -> Options {
-        isLocal ? [("url", url), ("proto", "=http,https"), ("noproxy", "*")] : [("url", url), ("proto", "=https")]
+    /// The choice is made for each request, since the token server may have another authority than the registry.
+    private func request(_ options: Options, by route: Route) throws(Failure) -> RegistryResponse {
+        for choice in route.choices.dropLast() {
+            do throws(Failure) { return try send(options + choice) } catch {
+                guard Self.isOfTLS(error.message) else { throw error }
+            }
+        }
+        return try send(options + (route.choices.last ?? []))
+    }
+
+    private func target(_ url: String, _ route: Route) -> Options {
+        let protocols = isLocal || route.scheme == "http" ? "=http,https" : "=https"
+        return [("url", url), ("proto", protocols)] + (isLocal ? [("noproxy", "*")] : [])
     }
 
     private var password: Options {
@@ -126,8 +184,8 @@ package struct TagLookup {
         return [("user", "\(user):\(login.secret)")]
     }
 
-    private func tokenRequest(_ challenge: [String: String]) -> Options {
-        var options = target(challenge["realm"] ?? "") + password
+    private func tokenRequest(_ challenge: [String: String], _ route: Route) -> Options {
+        var options = target(challenge["realm"] ?? "", route) + password
         var fields = ["service=\(challenge["service"] ?? "")", "scope=repository:\(repository):pull"]
         if let login, login.user == nil {
             fields += ["grant_type=refresh_token", "client_id=conclave", "refresh_token=\(login.secret)"]

@@ -30,6 +30,8 @@ package struct HookLaunch: Sendable {
     package var unmasked: [SecretBox] = []
     /// Whether the program gets the daemon's variables for an HTTP proxy.
     package var usesProxy = false
+    /// A registry whose certificates the program finds below `secrets/`, since its user may be unable to read `certs.d`.
+    package var registry: String?
 
     package init(hook: String, program: String, environment: [String], value: SecretBox?) {
         self.hook = hook

@@ -4,6 +4,8 @@ import Model
 package protocol ImageKeeper: AnyObject {
     /// The folders in which the engine keeps images and containers, as far as they are known.
     var folders: [String] { get }
+    /// The names and address ranges that the engine knows as insecure registries.
+    var insecureRegistries: [String] { get }
 
     /// - Parameters:
     ///   - ask: sends a question to the leader, which may give no answer.

@@ -14,10 +14,20 @@ extension RequestTracker {
             return keepWaiting(asked, because: .statesAreUnknown)
         }
         switch asked.request.operation {
-        case .getStatus: confirmLeader(for: asked, then: .showStatus)
+        case .getStatus(let get):
+            if get.checksImages, isOfAdministrator(asked.request, view) { effects.append(.checkImages) }
+            confirmLeader(for: asked, then: .showStatus)
         case .previewChange: leadChange(asked, view)
         case _ where !asked.request.isChange && asked.request.route == .leader: confirmLeader(for: asked, then: .read)
         default: leadChange(asked, view)
+        }
+    }
+
+    private func isOfAdministrator(_ request: Request, _ view: some RequestView) -> Bool {
+        do throws(Failure) {
+            return try Rights.of(request.actor, in: view.store, at: view.store.time) == nil
+        } catch {
+            return false
         }
     }
 

@@ -86,6 +86,7 @@ package struct RequestTracker {
         case propose(Number, Proposal, sealed: Bytes)
         case removeMember(Number, MemberID)
         case transferLeadership
+        case checkImages
         /// These five hand a stream over, and the tracker forgets its request.
         case preview(Proposal, sealed: Bytes, to: StreamAddress)
         case showToken(Handle, to: StreamAddress)

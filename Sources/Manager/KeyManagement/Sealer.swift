@@ -96,20 +96,29 @@ package struct Sealer: Sendable {
         return SecretBox(value)
     }
 
+    package typealias UntriedLogin = (envelope: Bytes, version: UInt64)
+
     /// Opens a value and seals it to a worker; the plaintext exists only here (D3). `nil`: it can't be opened.
     ///
-    /// - Parameter nodeKey: the key by which the worker knows this end of its link.
+    /// - Parameters:
+    ///   - untried: a registry login that goes along, in a `LoginPair`.
+    ///   - nodeKey: the key by which the worker knows this end of its link.
     package func sealDelivery(
-        _ envelope: Bytes, of secret: SecretID, version: UInt64, to task: TaskID, on node: NodeID, sealKey: Bytes,
-        nodeKey: AgreementKey, from generator: inout SecureGenerator
+        _ envelope: Bytes, untried: UntriedLogin? = nil, of secret: SecretID, version: UInt64, to task: TaskID,
+        on node: NodeID, sealKey: Bytes, nodeKey: AgreementKey, from generator: inout SecureGenerator
     ) -> AssignedValue? {
-        guard let recipient = PublicKey(sealKey), let envelope = try? ValueEnvelope.decode(envelope),
-            let value = try? envelope.open(secretID: secret, clusterID: clusterID, keys: keys)
-        else { return nil }
+        guard let recipient = PublicKey(sealKey), var value = openValue(envelope, of: secret) else { return nil }
+        if let untried, let login = openValue(untried.envelope, of: secret),
+            case let both = LoginPair(stored: value, untried: login, version: untried.version).value,
+            both.count < StoreLimits.secretBytes
+        {
+            value = both
+        }
         let destination = Destination(
             clusterID: clusterID, secretID: secret, version: version, taskID: task, nodeID: node)
-        let delivery = try? SealedDelivery(
-            sealing: value, to: recipient, from: nodeKey, destination: destination, random: &generator)
+        let delivery = value.lend {
+            try? SealedDelivery(sealing: $0, to: recipient, from: nodeKey, destination: destination, random: &generator)
+        }
         return delivery.map { delivery in
             AssignedValue {
                 $0.taskID = task

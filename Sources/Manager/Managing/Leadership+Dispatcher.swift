@@ -105,7 +105,7 @@ extension Leadership {
         let requests = requests.map { request in
             var request = request
             request.envelope = store.envelope(of: request.secret, version: request.version) ?? request.envelope
-            return request
+            return (request, untried: untriedLogin(beside: request))
         }
         var (values, left) = ([AssignedValue](), requests.count)
         for start in stride(from: 0, to: requests.count, by: Self.sealedTogether) {
@@ -114,9 +114,10 @@ extension Leadership {
             environment.work.job { () -> [AssignedValue] in
                 var generator = generator
                 generator.prefetch(part.count * Sealer.randomBytes)
-                return part.compactMap { request in
+                return part.compactMap { request, untried in
                     sealer.sealDelivery(
-                        request.envelope, of: request.secret, version: request.version, to: request.task,
+                        request.envelope, untried: untried, of: request.secret, version: request.version,
+                        to: request.task,
                         on: request.node, sealKey: request.sealKey, nodeKey: nodeKey, from: &generator)
                 }
             } done: { [weak self] sealed in
@@ -125,5 +126,11 @@ extension Leadership {
                 if left == 0 { self?.stepDispatcher(.sealed(node, session, values)) }
             }
         }
+    }
+
+    private func untriedLogin(beside request: Dispatcher.SealRequest) -> Sealer.UntriedLogin? {
+        let (store, value) = (manager.store, SourceVersion(.secret(request.secret), request.version))
+        guard let version = store.untriedLogin(beside: value, of: request.task, for: request.node) else { return nil }
+        return store.envelope(of: request.secret, version: version).map { (envelope: $0, version: version) }
     }
 }

@@ -81,6 +81,7 @@ extension Manager {
             member.changeMembers([.remove(leaver)]) { [weak self] in
                 self?.stepRequests(.memberRemoved(number, $0.failure))
             }
+        case .checkImages: leadership?.watch.images.hurryChecks()
         case .transferLeadership: member.transferLeadership(to: nil)
         case .preview(let proposal, let sealed, let stream):
             do throws(Failure) {

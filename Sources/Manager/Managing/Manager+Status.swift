@@ -48,6 +48,7 @@ extension Manager {
     package var clusterStatus: ClusterStatus {
         var status = ClusterStatus { $0.members = memberStatuses }
         status.notificationTest = store.cluster?.notifications?.test
+        leadership?.watch.images.describeChecks(in: &status)
         status.nodes = UInt64(store.nodes.count)
         status.nodesReady = store.countNodes(where: \.isReady)
         status.services = UInt64(store.serviceCount)
@@ -155,6 +156,7 @@ extension Manager {
         status.recoveringThrough = consensus.doubt?.index ?? .zero
         status.full = member.persistence.isFull
         status.memoryLocked = SecretArena.shared.isLocked
+        status.insecureRegistries = insecureRegistries
 
         status.backups = store.cluster?.backups
 

@@ -41,6 +41,8 @@ package final class Manager {
     package let member: Member
     /// `nil`: every hook fails.
     package var hooks: (any Hooks)?
+    /// `nil`: this host runs no containers.
+    package var images: (any ImageKeeper)?
     package weak var host: (any ManagerHost)?
     /// The availability that a founder's first row gets, and the cluster's first settings.
     package var bootstrapAvailability = Availability.active

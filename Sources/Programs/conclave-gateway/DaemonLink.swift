@@ -28,6 +28,8 @@ final class DaemonLink {
         self.host = ControlHost(host)
     }
 
+    var isOnNode: Bool { if case .socket = host { true } else { false } }
+
     /// A connection for one stream, which ends when it is closed.
     func openConnection() -> ControlConnection { host.beginDial(loop) }
 

@@ -1,4 +1,5 @@
 import DockerAPI
+import DockerJSON
 import Glibc
 import HTTPServing
 import Linux
@@ -66,6 +67,10 @@ final class Gateway {
         (request.arguments, request.body, request.time) = (exchange.arguments, exchange.body, loop.wallClock)
         request.registryAuth = exchange.header("x-registry-auth") ?? ""
         let call = APICall(request, scope: scope, host: Self.host)
+        call.isOnNode = link.isOnNode
+        call.findCertificates = { registry in
+            RegistryCertificates(of: registry, home: environmentVariable("HOME")) { (try? LinuxFiles().list($0)) ?? [] }
+        }
         if scope == .host, let client = exchange.credentials?.pid { call.deploy = deploys.follow(request, of: client) }
         advance(call, exchange)
     }

@@ -208,7 +208,8 @@ package final class ContainerTask: KeptTask {
         switch (operation, runner.engine) {
         case (.engine(.removeContainer(let id, _)), let engine?): removeContainer(id, engine, done: done)
         case (.engine(.pullImage(let name)), let engine?):
-            runner.pulled.pull(name, credentials: credentials, engine, done: done)
+            let login = launch.spec.container?.registry?.secretID ?? .none
+            runner.pulled.pull(name, credentials: credentials, of: login, engine, done: done)
         case (.findVolumes(let targets, let mounted, let image), .some):
             findVolumes(at: targets, beside: mounted, image: image, done: done)
         case (.engine(let request), let engine?): engine.send(request, done: done)

@@ -10,7 +10,7 @@ import Wire
 ///
 ///     rest ──a minute, or a pull──▶ measure the disk ──short, or an hour──▶ list ──▶ ask ──answer──▶ remove ──▶ rest
 ///
-/// Every question also reports which of the leader's doubted images the node lacks.
+/// Every question also reports which of the leader's doubted images the node lacks, and how untried logins have fared.
 final class PulledImages: ImageKeeper {
     private(set) var folders: [String] = []
     private var ledger: ImageLedger
@@ -30,6 +30,8 @@ final class PulledImages: ImageKeeper {
     private var doubted: [String] = []
     /// The images that the engine has refused to remove since the last hourly review.
     private var stuck: Set<String> = []
+    /// For the next question. If that is lost, the next pull tries the login again.
+    private var verdicts: (accepted: [SourceVersion], refused: [SourceVersion]) = ([], [])
 
     private static let pauses = (
         first: Duration.seconds(10), usual: Duration.seconds(60), review: Duration.seconds(3600)
@@ -45,15 +47,20 @@ final class PulledImages: ImageKeeper {
 
     private var engine: Engine? { finder.reason == nil ? finder.contact?.engine : nil }
 
+    var insecureRegistries: [String] { engine?.info?.insecureRegistries ?? [] }
+
     private func update<Value>(_ change: (inout ImageLedger) -> Value) -> Value {
         defer { file.save(ImageQuestion { $0.candidates = ledger.rows }) }
         return change(&ledger)
     }
 
     /// Pulls an image, and notes it unless the engine had it already.
-    func pull(_ name: ImageName, credentials: SecretBox?, _ engine: Engine, done: @escaping (EngineAnswer) -> Void) {
+    func pull(
+        _ name: ImageName, credentials: SecretBox?, of login: SecretID, _ engine: Engine,
+        done: @escaping (EngineAnswer) -> Void
+    ) {
         engine.send(.inspectImage(name)) { [self] before in
-            engine.send(.pullImage(name), credentials: credentials) { [self] answer in
+            sendPull(of: name, credentials: credentials, of: login, engine) { [self] answer in
                 done(answer)
                 guard case .success(let digest) = answer else { return }
                 // Without an answer, the image may be somebody else's.
@@ -66,6 +73,31 @@ final class PulledImages: ImageKeeper {
                     }
                     if isBusy { isDue = true } else { rest(for: .zero) }
                 }
+            }
+        }
+    }
+
+    /// Tries an untried login before the stored one, so that the task starts if either works.
+    private func sendPull(
+        of name: ImageName, credentials: SecretBox?, of login: SecretID, _ engine: Engine,
+        done: @escaping (EngineAnswer) -> Void
+    ) {
+        guard let pair = credentials.flatMap({ LoginPair($0) }) else {
+            return engine.send(.pullImage(name), credentials: credentials, done: done)
+        }
+        let untried = SourceVersion(.secret(login), pair.version)
+        engine.send(.pullImage(name), credentials: pair.untried) { [self] first in
+            guard case .failure(let error) = first else {
+                verdicts.accepted.append(untried)
+                return done(first)
+            }
+            // An engine that does not answer would not answer the second request either.
+            guard error.status != nil else { return done(first) }
+            let isRefused = RegistryRefusal(engineMessage: "\(error)") == .login
+            engine.send(.pullImage(name), credentials: pair.stored) { [self] second in
+                guard case .success = second else { return done(isRefused ? second : first) }
+                if error.meansMissingImage { verdicts.refused.append(untried) }
+                done(second)
             }
         }
     }
@@ -86,13 +118,16 @@ final class PulledImages: ImageKeeper {
     private func beginRound() {
         guard let engine else { return rest(for: Self.pauses.usual) }
         (isBusy, offered) = (true, nil)
-        engine.readInfo { [self] info in
+        // Docker reloads its insecure registries while it runs. Podman's answer is costly.
+        engine.readInfo(isFresh: !engine.isPodman) { [self] info in
             folders = (try? info.get())?.folders ?? folders
             findLacking(among: doubted[...], [], engine) { [self] lacking in
                 findCandidates(engine) { [self] candidates in
                     offered = candidates.isEmpty ? nil : (candidates, host.time.now)
                     rest(for: Self.pauses.usual)
-                    ask(ImageQuestion { ($0.candidates, $0.lacking) = (candidates.map(\.image), lacking) })
+                    var question = ImageQuestion { ($0.candidates, $0.lacking) = (candidates.map(\.image), lacking) }
+                    (question.acceptedLogins, question.refusedLogins) = exchange(&verdicts, with: ([], []))
+                    ask(question)
                 }
             }
         }

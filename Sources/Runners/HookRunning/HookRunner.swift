@@ -1,4 +1,5 @@
 import Bytes
+import DockerJSON
 import DriverContract
 import Glibc
 import HostAccess
@@ -79,6 +80,7 @@ package final class HookRunner: Hooks {
     package func runHook(_ launch: HookLaunch, done: @escaping (HookEnd) -> Void) -> () -> Void {
         var launch = launch
         launch.files += HookNames.files(for: launch.hosts)
+        addRegistryCertificates(to: &launch)
         var group: UInt32?
         let process = HookProcess(launch) { [fences] end in
             if let group { fences?.lower(group) }
@@ -103,6 +105,26 @@ package final class HookRunner: Hooks {
             }
         }
         return process.killHook
+    }
+
+    /// The files are numbered, since several folders may have one name.
+    private func addRegistryCertificates(to launch: inout HookLaunch) {
+        guard let registry = launch.registry else { return }
+        let home = unsafe getenv("HOME").map { unsafe String(cString: $0) }
+        let found = RegistryCertificates(of: registry, home: home) { (try? host.files.list($0)) ?? [] }
+        var files = found.authorities.enumerated().map { (name: "\($0).crt", path: $1) }
+        for (number, client) in found.clients.enumerated() {
+            files += [("\(number).cert", client.certificate), ("\(number).key", client.key)]
+        }
+        for (name, path) in files {
+            guard let bytes = try? host.files.read(path, limit: StoreLimits.secretBytes), !bytes.isEmpty else {
+                continue
+            }
+            let content = SecretBox(SecretBytes(copying: bytes))
+            bytes.wipe()
+            launch.files.append(("secrets/\(name)", content))
+            if !name.hasSuffix(".key") { launch.unmasked.append(content) }
+        }
     }
 
     /// Without its route, a task's address would lead to whichever host has it outside the cluster.

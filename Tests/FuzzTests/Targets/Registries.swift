@@ -1,5 +1,6 @@
 import Bytes
 import DockerJSON
+import Model
 
 extension FuzzTarget {
     /// A registry's response to `stack deploy`.
@@ -16,5 +17,17 @@ extension FuzzTarget {
             for value in Array(response.headers.values) + Array((response.bearerChallenge ?? [:]).values) {
                 try Broken.unless(!value.utf8.contains(10), "a header spans lines")
             }
+        })
+
+    /// A registry login as a node gets it.
+    static let loginPairs = FuzzTarget(
+        name: "login-pairs", variants: 5,
+        seeds: { ["eyJhIjoxfQ==,12,eyJhIjoyfQ==", "eyJhIjoxfQ=="].map { Bytes(utf8: $0) } },
+        run: { (input) throws(Broken) in
+            guard !input.isEmpty, let pair = LoginPair(SecretBox(SecretBytes(copying: input))) else { return }
+            let again = LoginPair(pair.value)
+            let isSame =
+                again?.stored == pair.stored && again?.untried == pair.untried && again?.version == pair.version
+            try Broken.unless(isSame, "a pair changes when it is written and read")
         })
 }

@@ -39,7 +39,15 @@ extension APICall {
     private func lookUp(_ image: ImageName) throws -> (outcome: TagLookup.Outcome, headers: [String: String]) {
         var question: (any Error)?
         var headers: [String: String] = [:]
-        let lookup = TagLookup(image: image, login: RegistryLogin(header: request.registryAuth)) {
+        let trust = RegistryTrust(certificates: findCertificates(image.registry)) { [self] in
+            do {
+                return try isOnNode ? clusterStatus(isLocal: true).insecureRegistries : []
+            } catch {
+                if error is Question { question = question ?? error }
+                return []
+            }
+        }
+        let lookup = TagLookup(image: image, login: RegistryLogin(header: request.registryAuth), trust: trust) {
             [self] (options) throws(Failure) in
             do {
                 if case .registry(let text) = try finding(for: .registry(TagLookup.configuration(options))) {
@@ -60,10 +68,12 @@ extension APICall {
     }
 
     /// Stores the login that came with the request as a secret, and refers to it in the spec.
-    func attachLogin(to spec: inout ServiceSpec) throws {
+    ///
+    /// - Returns: a warning if the login is not known to work.
+    func attachLogin(to spec: inout ServiceSpec) throws -> [String] {
         guard let login = RegistryLogin(header: request.registryAuth), var task = spec.task,
             var container = task.container
-        else { return }
+        else { return [] }
         let registry = ImageName(container.image).registry
         let stack = try spec.labels[StackLabel.namespace] ?? spec.stackOfLogin(for: clusterStatus().limitingPermits)
         // Projects of one registry often have a token each. Another name for a service's login would restart its tasks.
@@ -76,18 +86,21 @@ extension APICall {
         task.container = container
         spec.task = task
         // A driver keeps its login fresh, and Docker's clients send their own with every update.
-        guard held?.isObtained != true else { return }
-        // A login that the registry refuses does not replace one that may still work.
-        if held != nil, ImageName(container.image).isValid,
-            try lookUp(ImageName(container.image)).outcome == .refused(.login)
-        {
-            return
+        guard held?.isObtained != true else { return [] }
+        let verdict = try LoginVerdict(trying: [ImageName(container.image)].filter(\.isValid)) {
+            try lookUp($0).outcome
         }
-        // Another client may store the same registry's login at this moment.
-        let operation = try RegistrySecret.storing(login.engineHeader, as: secret, held: held)
-        do { try askDaemon(operation) } catch let failure as Failure where failure.code == .conflict && waited == .zero
-        {
-            throw Question.later
+        var fate = try verdict.fate(hasStored: held != nil) { try clusterStatus().level >= FeatureLevel.untriedLogins }
+        if fate != .dropped {
+            let operation = try RegistrySecret.storing(
+                login.engineHeader, as: secret, held: held, isUntried: fate == .waiting)
+            do {
+                if try askDaemon(operation).unchanged { fate = .unchanged }
+            } catch let failure as Failure where failure.code == .conflict && waited == .zero {
+                // Another client may store the same registry's login at this moment.
+                throw Question.later
+            }
         }
+        return [verdict.warning(about: name, fate)].compactMap(\.self)
     }
 }

@@ -30,11 +30,11 @@ extension APICall {
         var spec = try ServiceSpec(apiJSON: body(), held: nil, networks: knownNetworks())
         // Docker makes a name up, too.
         if spec.name.isEmpty { spec.name = "service-" + String(request.time.rawValue, radix: 36) }
-        try attachLogin(to: &spec)
+        let ofLogin = try attachLogin(to: &spec)
         try keepExternalSecrets(of: spec)
         let reply = try askDaemon(.putService(PutService { $0.spec = spec }))
         var answer: JSONObject = ["ID": .string(reply.id.shownID)]
-        let warnings = Self.warnings(reply) + Self.socketAdvice(spec)
+        let warnings = ofLogin + Self.warnings(reply) + Self.socketAdvice(spec)
         if !warnings.isEmpty { answer["Warnings"] = warnings.dockerJSON }
         return .json(201, .object(answer))
     }
@@ -60,7 +60,7 @@ extension APICall {
                 break
             }
             warnings = try keepDigestIfUnresolved(of: held, in: &spec)
-            try attachLogin(to: &spec)
+            warnings += try attachLogin(to: &spec)
             try checkNoJobIsScaled(held, to: spec)
             try keepExternalSecrets(of: spec)
             requested.spec = spec

@@ -181,6 +181,7 @@ extension Rights {
             status.leader, status.level, status.version, status.address
         )
         guard !permits.isEmpty else { return cut }
+        cut.insecureRegistries = status.insecureRegistries
         (cut.nodes, cut.nodesReady, cut.meta) = (status.nodes, status.nodesReady, status.meta)
         cut.authority = status.authority.map { shown in ShownAuthority { $0.bundle = shown.bundle } }
         cut.settings = ClusterSpec { $0.name = status.settings?.name ?? "" }

@@ -27,12 +27,21 @@ package struct ImageChecks {
         }
     }
 
-    package enum Finding: Sendable { case available, loginRefused, missing, unknown }
+    package enum Finding: Equatable, Sendable {
+        case available, loginRefused, missing
+        /// The registry gave no verdict.
+        case unknown(Fault)
+    }
 
     private struct Check {
         var services: [ServiceID] = []
         var due: Moment
         var doubt: (finding: Finding, since: Timestamp)?
+        /// `nil`: no check has ended yet.
+        var last: Finding?
+
+        var fault: Fault? { if case .unknown(let fault) = last { fault } else { nil } }
+        var lacksVerdict: Bool { last == nil || fault != nil }
     }
 
     /// A node has just pulled a new image, and a new leader has more urgent work.
@@ -41,6 +50,7 @@ package struct ImageChecks {
     /// A registry may lock an account whose refused login is repeated often.
     private static let retryPauses = (missing: Duration.seconds(300), other: Duration.seconds(3600))
     private static let listPause = Duration.seconds(30)
+    private static let mostShown = 64
 
     private var checks: [Subject: Check] = [:]
     /// The services whose next subject is checked at once, since their last one was in doubt.
@@ -49,6 +59,8 @@ package struct ImageChecks {
     private var listed: (index: Index, at: Moment)?
     private var earliest = Moment.zero
     private var isRunning = false
+    /// The subjects whose login the registry refuses.
+    private var refused: Set<Subject> = []
 
     /// - Parameter inherited: the services for which an earlier leader has reported the problem.
     package init(inherited: [ServiceID] = []) { urgent = Set(inherited) }
@@ -65,14 +77,46 @@ package struct ImageChecks {
         return isRunning ? next?.key : nil
     }
 
-    package mutating func finishCheck(of subject: Subject, _ finding: Finding, at now: Moment, time: Timestamp) {
+    /// - Returns: whether the registry has just ceased to give a verdict.
+    @discardableResult
+    package mutating func finishCheck(of subject: Subject, _ finding: Finding, at now: Moment, time: Timestamp) -> Bool
+    {
         isRunning = false
-        guard var check = checks[subject] else { return }
+        guard var check = checks[subject] else { return false }
+        let hadFault = check.fault != nil
+        check.last = finding
         // A registry that does not answer changes no verdict.
-        if finding != .unknown { check.doubt = finding == .available ? nil : (finding, check.doubt?.since ?? time) }
+        if check.fault == nil { check.doubt = finding == .available ? nil : (finding, check.doubt?.since ?? time) }
         let retry = check.doubt?.finding == .missing ? Self.retryPauses.missing : Self.retryPauses.other
         check.due = now + (finding == .available ? Self.pause : retry)
         checks[subject] = check
+        if check.doubt?.finding == .loginRefused { refused.insert(subject) } else { refused.remove(subject) }
+        return check.fault != nil && !hadFault
+    }
+
+    /// Makes the checks due, beginning with those that lack a verdict. A refused login is not repeated early.
+    package mutating func hurryChecks(in store: ReplicatedStore, at now: Moment) {
+        listSubjects(store, at: now)
+        for (subject, check) in checks where !refused.contains(subject) {
+            checks[subject]?.due = check.lacksVerdict ? .zero : min(check.due, now)
+        }
+    }
+
+    /// The untried logins that are to replace stored ones which the registry refuses.
+    package func dueLogins(in store: ReplicatedStore) -> [SourceVersion] {
+        refused.sorted { $0.login < $1.login }.compactMap { subject in
+            guard let secret = store.secret(subject.login), secret.completed == subject.version else { return nil }
+            return secret.untriedVersion.map { SourceVersion(secret.source, $0) }
+        }
+    }
+
+    package func describeChecks(in status: inout ClusterStatus, at now: Moment) {
+        let unreached = checks.filter(\.value.lacksVerdict).map { subject, check in
+            UnreachedImage { ($0.image, $0.fault) = (subject.image, check.fault) }
+        }
+        let sorted = unreached.sorted { ($0.fault == nil ? 1 : 0, $0.image) < ($1.fault == nil ? 1 : 0, $1.image) }
+        status.unreachedImages = Array(sorted.prefix(Self.mostShown))
+        status.dueImageChecks = UInt64(checks.values.count { $0.due <= now })
     }
 
     private mutating func listSubjects(_ store: ReplicatedStore, at now: Moment) {
@@ -81,11 +125,12 @@ package struct ImageChecks {
         for id in store.allServiceIDs {
             guard let subject = store.service(id).flatMap({ Subject($0, store) }) else { continue }
             let known = checks[subject]
-            found[subject, default: Check(due: known?.due ?? now + Self.firstPause, doubt: known?.doubt)].services
-                .append(id)
+            let check = Check(due: known?.due ?? now + Self.firstPause, doubt: known?.doubt, last: known?.last)
+            found[subject, default: check].services.append(id)
             if known == nil, urgent.contains(id) { found[subject]?.due = now }
         }
         (checks, urgent, listed, earliest) = (found, [], (store.index, now), now)
+        refused = refused.filter { found[$0] != nil }
         lacking = lacking.filter { store.node($0.key) != nil }
     }
 

@@ -72,7 +72,7 @@ extension RolloutRules {
     }
 
     /// No program sees a registry login, so it takes effect at once, and is not rolled back with a release's files.
-    private func isPlainLogin(_ object: any Versioned, _ at: ApplyContext) -> Bool {
+    func isPlainLogin(_ object: any Versioned, _ at: ApplyContext) -> Bool {
         guard at.level >= FeatureLevel.successors, let secret = object as? Secret, secret.spec?.isRegistryLogin == true
         else { return false }
         // A credential is prepared and retired by a rollout, and a set changes together.

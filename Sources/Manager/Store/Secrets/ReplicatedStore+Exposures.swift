@@ -81,7 +81,8 @@ extension ReplicatedStore {
             // Such a task may be asked to verify the due version without a further entry.
             let mayVerify = task.frozen[given.source] != nil && task.spec.verifiesBeforeRestart
             let due = mayVerify ? dueVersion(of: given.source, for: task) : nil
-            let numbers: InlineArray = [given.version, given.previous, given.next, due?.version ?? 0]
+            let untried = task.spec?.container?.registry?.secretID == id ? secrets[id]?.untriedVersion : nil
+            let numbers: InlineArray = [given.version, given.previous, given.next, due?.version ?? 0, untried ?? 0]
             var isNew = false
             for place in numbers.indices where exposure.addVersion(numbers[place]) { isNew = true }
             if isNew { exposures[key] = exposure }
@@ -122,7 +123,7 @@ extension Node {
 }
 
 extension VersionRange {
-    fileprivate func contains(_ number: UInt64) -> Bool { first <= number && number <= last }
+    func contains(_ number: UInt64) -> Bool { first <= number && number <= last }
 }
 
 extension Exposure {

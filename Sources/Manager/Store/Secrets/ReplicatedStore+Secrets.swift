@@ -47,6 +47,7 @@ extension ReplicatedStore {
             if command.change?.retiresOld == true { return try retireOldCredentials(of: command.id, at) }
             if command.change?.checks == true { return try rotationRules.askForCheck(of: command.id, at) }
         }
+        if let outcome = try advanceTrial(command, at) { return outcome }
         let update = try changeSecret(command, at, isAlone: true)
         return rolloutRules.rollOut(update, command.change, Self.successOutcome(command.id, at), at)
     }
@@ -89,6 +90,8 @@ extension ReplicatedStore {
         }
         var update = try updateVersions(&secret, at.sealed.isEmpty ? nil : .envelope(at.sealed), command.change, at)
         let number = update.target.version
+        // The last login that a user gives or chooses counts, even if it is the stored one.
+        if update.isAsked, secret.untriedVersion != nil { secret.standing?.untried = 0 }
         if isAlone, number > before.value.versions.lastNumber ?? .max, case .none = command.spec, !secret.mayRotate,
             let change = command.change, !change.rotate, change.rollout?.stage != true,
             !rolloutRules.isWatched(secret, to: number)

@@ -1,4 +1,5 @@
 import DriverContract
+import Glibc
 import Model
 import Store
 import Text
@@ -26,6 +27,9 @@ struct ProductionChecklist {
 
     /// Fewer than the problem `service-keeps-ending` needs, since the store keeps only a few tasks of each position.
     private static let exitsForAdvice = 3
+
+    /// Enough for two registries that never answer.
+    private static let imagePatience = Duration.seconds(25)
 
     let items: [Item]
 
@@ -93,11 +97,44 @@ struct ProductionChecklist {
                         + Names.list(repeating.map(\.name)), unless: repeating.isEmpty),
                 advice: repeating.first.map(QuickExits.advice) ?? ""),
         ]
+        // A leader of an earlier release says nothing about its checks, which must not count as success.
+        let images =
+            status.level < FeatureLevel.untriedLogins ? [] : [Self.item(of: try Self.findUnreachedImages(session))]
         // What is set up, but does not work, is lacking too.
-        items = settings.map { item in
+        items = (settings + images).map { item in
             guard item.lack == nil, let problem = failing[item.name] ?? nil else { return item }
             return Item(name: item.name, lack: problem.sentence.printable, advice: problem.advice)
         }
+    }
+
+    /// Has the leader check the images now, so that the item covers a new service, and a registry that was just mended.
+    private static func findUnreachedImages(_ session: Session) throws(Failure) -> [UnreachedImage] {
+        let end = ContinuousClock.now + imagePatience
+        var request = GetStatus { $0.checksImages = true }
+        while true {
+            let status = try ClusterStatus(leaders: try session.askDaemon(.getStatus(request)))
+            guard status.dueImageChecks > 0, ContinuousClock.now < end else { return status.unreachedImages }
+            request.checksImages = false
+            usleep(250_000)
+        }
+    }
+
+    private static func item(of unreached: [UnreachedImage]) -> Item {
+        let name = "image checks"
+        guard let first = unreached.first else { return Item(name: name, lack: nil, advice: "") }
+        let images = unreached.filter { ($0.fault == nil) == (first.fault == nil) }.map(\.image.printable)
+        let list = Set(images).sorted().joined(separator: ", ")
+        guard let fault = first.fault else {
+            return Item(
+                name: name, lack: "the daily check has no answer yet about \(list)", advice: "this command again")
+        }
+        let registry = ImageName(first.image).registry.printable
+        let why = fault.output.revealed.isEmpty ? fault.text : fault.output.revealed
+        return Item(
+            name: name, lack: "the daily check can't reach \(list); for \(registry): \(why.printable)",
+            advice:
+                "give each manager curl and a route to that registry; if it has an authority of its own, copy that to "
+                + "/etc/docker/certs.d/\(registry)/ca.crt there")
     }
 
     /// Not inlined, which would stop the optimiser of Swift 6.3.1.

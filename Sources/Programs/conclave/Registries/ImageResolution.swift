@@ -48,7 +48,8 @@ struct ImageResolution {
         }
         glance = { image in
             let login = try? RegistryLogins.ofUser().login(for: image.registry, warn: { _ in })
-            guard case .digest(let digest) = TagLookup.resolve(image, with: login, within: Self.glanceTime) else {
+            guard case .digest(let digest) = TagLookup.resolve(image, with: login, within: Self.glanceTime, session)
+            else {
                 return nil
             }
             return digest

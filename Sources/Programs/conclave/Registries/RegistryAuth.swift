@@ -63,28 +63,30 @@ enum RegistryAuth {
         return secret
     }
 
-    /// Stores a login, unless the registry refuses it and another is stored already.
+    /// Tries a login at its registry, stores it as its `LoginVerdict` says, and warns unless it works.
+    ///
+    /// - Parameter stage: makes it a part of a deploy instead, if it is to become the stored login.
     static func storeLogin(
-        _ login: RegistryLogin, to registry: String, as secret: SecretSpec, for images: [String], _ session: Session
+        _ login: RegistryLogin, to registry: String, as secret: SecretSpec, for images: [String], _ session: Session,
+        stage: ((PutSecret) -> Void)? = nil
     ) throws(Failure) {
         let held = try findLoginSecret(secret.name, session)
-        guard held == nil ? true : try mayReplaceStoredLogin(login, to: registry, for: images, session) else { return }
-        _ = try session.askDaemon(RegistrySecret.storing(login.engineHeader, as: secret, held: held))
-    }
-
-    /// Tries a login at its registry, and warns if it is refused.
-    static func mayReplaceStoredLogin(
-        _ login: RegistryLogin, to registry: String, for images: [String], _ session: Session
-    )
-        throws(Failure) -> Bool
-    {
         var seen: Set<ImageName> = []
         let own = images.map { ImageName($0) }.filter {
             $0.isValid && $0.registry == registry && seen.insert($0).inserted
         }
-        let objection = try RegistrySecret.objection(toLoginFor: own) { TagLookup.resolve($0, with: login) }
-        if let objection { session.printWarning("\(objection), so the stored login stays") }
-        return objection == nil
+        let verdict = LoginVerdict(trying: own) { TagLookup.resolve($0, with: login, session) }
+        var fate = try verdict.fate(hasStored: held != nil) { () throws(Failure) in
+            try session.hasLevel(FeatureLevel.untriedLogins)
+        }
+        if fate == .stored, let stage {
+            stage(PutSecret { ($0.spec, $0.value) = (secret, login.engineHeader) })
+        } else if fate != .dropped, !session.parsed.has("dry-run") {
+            let request = try RegistrySecret.storing(
+                login.engineHeader, as: secret, held: held, isUntried: fate == .waiting)
+            if try session.askDaemon(request).unchanged { fate = .unchanged }
+        }
+        session.printWarning(verdict.warning(about: secret.name, fate) ?? "")
     }
 
     static func findLoginSecret(_ name: String, _ session: Session) throws(Failure) -> Secret? {

@@ -1,12 +1,24 @@
+import Client
 import DockerJSON
 import Linux
 import Model
 import Registries
 
 extension TagLookup {
-    /// Asks the image's registry from this machine.
-    static func resolve(_ image: ImageName, with login: RegistryLogin?, within limit: Duration = timeLimit) -> Outcome {
-        TagLookup(image: image, login: login) { (options) throws(Failure) in
+    /// Asks the image's registry from this machine, and trusts it as this machine's engine does.
+    ///
+    /// The cluster's insecure registries count only on a node, or without a login: a laptop's network may be anybody's.
+    static func resolve(
+        _ image: ImageName, with login: RegistryLogin?, within limit: Duration = timeLimit, _ session: Session
+    ) -> Outcome {
+        let certificates = RegistryCertificates(of: image.registry, home: environmentVariable("HOME")) {
+            (try? LinuxFiles().list($0)) ?? []
+        }
+        let trust = RegistryTrust(certificates: certificates) {
+            guard session.isOnNode || login == nil else { return [] }
+            return (try? session.client().localStatus().insecureRegistries) ?? []
+        }
+        return TagLookup(image: image, login: login, trust: trust) { (options) throws(Failure) in
             let answer = try ChildProgram.run(curl, input: configuration(options), limit: limit)
             if let complaint = answer.complaint {
                 throw Failure(.unavailable, String(complaint.prefix { !$0.isNewline }))
@@ -17,9 +29,15 @@ extension TagLookup {
 
     /// Asks the image's registry from this machine, to learn what the nodes would find.
     static func resolve(_ image: ImageName, with login: RegistryLogin?, forNodesOf session: Session) -> Outcome {
-        let outcome = resolve(image, with: login)
+        let outcome = resolve(image, with: login, session)
+        guard !session.isOnNode else { return outcome }
+        if login != nil, outcome.complaint.map(mayBeInsecure) == true,
+            case .digest(let digest) = resolve(image, with: nil, session)
+        {
+            return .digest(digest)
+        }
         // A laptop or a CI runner may have no route to a registry that the nodes reach, so its silence says nothing.
-        guard case .away(let why) = outcome, !session.isOnNode else { return outcome }
+        guard case .away(let why) = outcome else { return outcome }
         return .unknown(why)
     }
 }

@@ -26,6 +26,8 @@ struct StackDeployment {
     /// The secrets whose drivers are asked to run again.
     private var repeated: Set<String> = []
     private var outputs = CommandValues()
+    /// The secrets whose one line ends with a newline.
+    private var lineEnded: [String] = []
 
     init(_ stack: String, _ files: StackFiles, _ session: Session) throws(Failure) {
         let refusal = "stack \(stack.printable) was not deployed"
@@ -139,6 +141,9 @@ struct StackDeployment {
     private mutating func reportChanges(_ after: StackObjects) {
         let (lines, updated) = (after.changes(since: before), after.changedServices(since: before))
         (lines.isEmpty ? ["Nothing has changed in stack \(stack.printable)"] : lines).forEach(session.printNote)
+        for name in lineEnded where after.secrets[name]?.current != before.secrets[name]?.current {
+            session.note(.newline, of: name)
+        }
         folders.announceCreatedFolders(of: updated)
         // A changed service's reply has the same warning.
         RemadeFolders.warnOfRestarts(
@@ -291,10 +296,16 @@ struct StackDeployment {
                 case .generated(let recipe): put.change = VersionChange { $0.recipe = recipe }
                 default: put.value = try value(item)
                 }
-                if let value = put.value { session.noteStrayBytes(in: value, of: item.name) }
+                if let value = put.value { noteStrayBytes(in: value, of: item.name) }
                 try upload.stagePiece(.secret(put))
             }
         }
+    }
+
+    /// A newline is common in a file, so only a deploy that turns out to store the value mentions it.
+    private mutating func noteStrayBytes(in value: SecretBox, of name: String) {
+        guard let stray = StrayBytes(value) else { return }
+        if stray == .newline { lineEnded.append(name) } else { session.note(stray, of: name) }
     }
 
     /// Deploys the secrets of new and changed drivers with their seeds, and waits for their values.
@@ -379,17 +390,13 @@ struct StackDeployment {
     private mutating func stageLogin(_ registry: String, for images: [String]) throws(Failure) -> SecretReference? {
         guard let login = try RegistryAuth.credentials(for: registry, session) else { return nil }
         let name = RegistrySecret.secretName(registry, stack: stack)
-        if try RegistryAuth.findLoginSecret(name, session) != nil,
-            try !RegistryAuth.mayReplaceStoredLogin(login, to: registry, for: images, session)
-        {
-            return RegistrySecret.reference(name)
-        }
-        var put = PutSecret()
         var spec = RegistrySecret.spec(registry, name)
         spec.labels[StackLabel.namespace] = stack
-        put.spec = spec
-        put.value = login.engineHeader
-        try naming(piece: "secret \(name)") { () throws(Failure) in try upload.stagePiece(.secret(put)) }
+        var staged: PutSecret?
+        try RegistryAuth.storeLogin(login, to: registry, as: spec, for: images, session) { staged = $0 }
+        if let staged {
+            try naming(piece: "secret \(name)") { () throws(Failure) in try upload.stagePiece(.secret(staged)) }
+        }
         return RegistrySecret.reference(name)
     }
 

@@ -6,6 +6,8 @@ import Wire
 public struct GetStatus: Message {
     /// Reports on this daemon only.
     public var local = false
+    /// For an administrator: the leader asks the registries about the services' images now.
+    public var checksImages = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -13,6 +15,7 @@ public struct GetStatus: Message {
 
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bool(1, "local", &local)
+        try coder.bool(2, "checks_images", &checksImages)
         try coder.unknown(&unknown)
     }
 }

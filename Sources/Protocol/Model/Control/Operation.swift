@@ -351,7 +351,8 @@ extension Driver {
 
 extension VersionChange {
     fileprivate var level: UInt32? {
-        checks || retiresOld ? FeatureLevel.logins : along.isEmpty && !retire ? nil : FeatureLevel.sets
+        if trial != .unspecified { return FeatureLevel.untriedLogins }
+        return checks || retiresOld ? FeatureLevel.logins : along.isEmpty && !retire ? nil : FeatureLevel.sets
     }
 }
 

@@ -294,6 +294,12 @@ public struct ClusterStatus: Message {
     @Boxed public var authority: ShownAuthority?
     /// From the leader; absent: there has been none.
     @Boxed public var notificationTest: NotificationTest?
+    /// From the leader; at most 64, and those with a fault first.
+    public var unreachedImages: [UnreachedImage] = []
+    /// From the leader: how many checks of images are due or under way.
+    public var dueImageChecks: UInt64 = 0
+    /// The names and address ranges that this manager's engine knows as insecure registries.
+    public var insecureRegistries: [String] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -342,6 +348,9 @@ public struct ClusterStatus: Message {
         try coder.message(40, "asker", &_asker)
         try coder.message(41, "authority", &_authority)
         try coder.message(42, "notification_test", &_notificationTest)
+        try coder.messages(43, "unreached_images", &unreachedImages)
+        try coder.uint64(44, "due_image_checks", &dueImageChecks)
+        try coder.strings(45, "insecure_registries", &insecureRegistries)
         try coder.unknown(&unknown)
     }
 }

@@ -98,4 +98,6 @@ package enum FeatureLevel {
     package static let maskedOutput: UInt32 = 13
     /// An expired permit counts as removed, no past access is forgotten, and a deployer's driver stays off loopback.
     package static let closedGuards: UInt32 = 13
+    /// A registry login that nobody could try waits beside the stored one.
+    package static let untriedLogins: UInt32 = 13
 }

@@ -99,6 +99,8 @@ public struct VersionChange: Message {
     public var checks = false
     /// Retires the old credentials now, whatever tasks have opened. Level 11.
     public var retiresOld = false
+    /// For a registry login. Level 13.
+    public var trial = LoginTrial.unspecified
     public var unknown = UnknownFields()
 
     @inlinable
@@ -118,6 +120,7 @@ public struct VersionChange: Message {
         try coder.uint64(11, "next_rotation", &nextRotation)
         try coder.bool(12, "checks", &checks)
         try coder.bool(13, "retires_old", &retiresOld)
+        try coder.enumeration(14, "trial", &trial)
         try coder.unknown(&unknown)
     }
 }

@@ -77,6 +77,8 @@ public struct Standing: Message {
     public var opened = Timestamp.zero
     /// When the credential of `previous` was removed; 0: not yet, or not known.
     public var retired = Timestamp.zero
+    /// For a registry login: the version that replaces `completed` once it has pulled an image; 0: none. Level 13.
+    public var untried: UInt64 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -91,6 +93,7 @@ public struct Standing: Message {
         try coder.bool(6, "is_verified", &isVerified)
         try coder.uint64(7, "opened", &opened)
         try coder.uint64(8, "retired", &retired)
+        try coder.uint64(9, "untried", &untried)
         try coder.unknown(&unknown)
     }
 }

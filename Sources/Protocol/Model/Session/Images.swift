@@ -29,6 +29,10 @@ public struct ImageQuestion: Message {
     public var candidates: [PulledImage] = []
     /// Those of the last `ImageAnswer.doubted` that the node does not have.
     public var lacking: [String] = []
+    /// The untried registry logins that have pulled an image since the last question. Level 13, like the next field.
+    public var acceptedLogins: [SourceVersion] = []
+    /// Those that a registry has refused for an image which the stored login has pulled.
+    public var refusedLogins: [SourceVersion] = []
 
     @inlinable
     public init() {}
@@ -36,6 +40,8 @@ public struct ImageQuestion: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.messages(1, "candidates", &candidates)
         try coder.strings(2, "lacking", &lacking)
+        try coder.messages(3, "accepted_logins", &acceptedLogins)
+        try coder.messages(4, "refused_logins", &refusedLogins)
         coder.dropUnknown()
     }
 }
@@ -55,6 +61,24 @@ public struct ImageAnswer: Message {
         try coder.strings(1, "unneeded", &unneeded)
         try coder.strings(2, "doubted", &doubted)
         coder.dropUnknown()
+    }
+}
+
+/// An image about which the leader's check has no answer. `UnreachedImage` in `proto/control.proto`.
+@frozen
+public struct UnreachedImage: Message {
+    public var image = ""
+    /// Why the last check failed; absent: none has ended yet.
+    @Boxed public var fault: Fault?
+    public var unknown = UnknownFields()
+
+    @inlinable
+    public init() {}
+
+    public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
+        try coder.string(1, "image", &image)
+        try coder.message(2, "fault", &_fault)
+        try coder.unknown(&unknown)
     }
 }
 

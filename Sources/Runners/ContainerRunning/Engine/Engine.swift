@@ -22,7 +22,7 @@ package final class Engine {
     var product: String { isPodman ? "Podman" : "Docker" }
     /// Such as `28.5.2`.
     private(set) var release = ""
-    private var info: EngineInfo?
+    private(set) var info: EngineInfo?
     /// The creations that take turns; the first is under way.
     private var creations: [(request: HTTPRequest, done: Answer<JSON>)] = []
     /// Whether the engine's default runtime makes ordinary processes of this kernel, unlike gVisor or Kata.
@@ -105,9 +105,9 @@ package final class Engine {
         }
     }
 
-    /// The engine's settings. They are asked for once; later calls are answered from inside the call.
-    func readInfo(done: @escaping Answer<EngineInfo>) {
-        if let info { return done(.success(info)) }
+    /// The engine's settings. Once they are known, a call without `isFresh` is answered from inside the call.
+    func readInfo(isFresh: Bool = false, done: @escaping Answer<EngineInfo>) {
+        if let info, !isFresh { return done(.success(info)) }
         requestJSON(HTTPRequest(.get, "info")) { [self] answer in
             // An authorization plugin may forbid the request; the defaults are assumed then.
             if case .failure(let error) = answer, error.status == nil { return done(.failure(error)) }
