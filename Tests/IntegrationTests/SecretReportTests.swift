@@ -59,6 +59,60 @@ struct SecretReportTests {
         try expectTimesOutliveTasksAndLeader(cluster)
     }
 
+    @Test func `a secret that a rollback needs is not unused, and its removal warns`() throws {
+        let cluster = try TestCluster("rollback-needs")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: [])
+        for name in ["old", "pruned", "spare"] { try script(cluster, "secret create --generate password \(name)") }
+        func deploy(_ services: [String: String]) throws {
+            let lines = services.map { name, secrets in
+                "  \(name): {image: app, secrets: [\(secrets)], deploy: {replicas: 0}}"
+            }
+            let secrets = "secrets: {old: {external: true}, pruned: {external: true}}"
+            let file = ([secrets, "services:"] + lines).joined(separator: "\n")
+            try cluster.must("m1", "stack", "deploy", "--prune", "-c", "-", "shop", input: file)
+        }
+        try deploy(["web": "old", "mail": "pruned"])
+        try deploy(["web": ""])
+        let uses = #"{{join .UsedBy " "}}|{{join .Findings " "}}"#
+        #expect(try field(uses, of: "old", cluster) == "rollback of service shop_web|never-rotated")
+        #expect(try field(uses, of: "pruned", cluster) == "rollback of stack shop|never-rotated")
+        #expect(try field(uses, of: "spare", cluster) == "|never-rotated unused")
+        let expected = [
+            "old": "warning: service shop_web can't be rolled back any more, since its previous spec needs secret old",
+            "pruned": "warning: the last deploy of stack shop can't be rolled back in full any more",
+        ]
+        for (name, warning) in expected {
+            let removed = try cluster.ask("secret rm \(name)")
+            #expect(removed.code == 0 && removed.errors.contains(warning), "\(removed.all)")
+        }
+        #expect(try cluster.ask("secret rm spare").errors.isEmpty)
+    }
+
+    @Test func `a newline after one line is pointed out on a terminal, when the value is stored`() throws {
+        let cluster = try TestCluster("newline")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: [])
+        let conclave = "\(productsFolder.path)/conclave --host unix://\(cluster.socket("m1"))"
+        func isNoted(_ line: String) throws -> Bool {
+            let ran = try run("/usr/bin/script", ["-qec", "cd \(cluster.base.path); \(line)", "/dev/null"])
+            try #require(ran.code == 0, "\(ran.all)")
+            return ran.all.contains("ends with a newline")
+        }
+        #expect(try isNoted("echo pw | \(conclave) secret create one -"))
+        #expect(try isNoted("echo other | \(conclave) secret update one -"))
+        #expect(try !isNoted("printf pw | \(conclave) secret create bare -"))
+        #expect(try !isNoted("seq 2 | \(conclave) secret create lines -"))
+        #expect(try cluster.ask("secret create scripted -", input: "pw\n").errors.isEmpty)
+        try cluster.shell(
+            """
+            echo pw >key
+            echo '{secrets: {key: {file: key}}, services: {web: {image: a, secrets: [key], deploy: {replicas: 0}}}}' >shop.yml
+            """)
+        let deploy = "\(conclave) stack deploy -c shop.yml shop"
+        #expect(try [isNoted(deploy), isNoted(deploy), isNoted("echo new >key; \(deploy)")] == [true, false, true])
+    }
+
     /// Runs commands of `conclave`, which semicolons separate, and whose words have no blanks.
     private func script(_ cluster: TestCluster, _ commands: String) throws {
         for command in commands.split(whereSeparator: { $0 == ";" || $0 == "\n" }) {

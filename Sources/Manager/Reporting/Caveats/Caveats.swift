@@ -18,7 +18,7 @@ package struct Caveats {
     /// The warnings about the services and rollouts that a command has changed, one line each; at most ten.
     package func text(of changes: [Change]) -> String {
         guard changes.contains(where: { $0.object.kind != .secret }) || !store.programNames.isEmpty else {
-            return strayCaveats(of: changes).prefix(10).joined(separator: "\n")
+            return (strayCaveats(of: changes) + lostRollbackCaveats(of: changes)).prefix(10).joined(separator: "\n")
         }
         var seen: Set<Change.Object> = []
         let lines = changes.filter { seen.insert($0.object).inserted }.flatMap { change -> [String] in
@@ -36,7 +36,9 @@ package struct Caveats {
             }
         }
         var seenLines: Set<String> = []
-        let first = confinementCaveats(of: changes) + nameCaveats(of: changes) + strayCaveats(of: changes)
+        let first =
+            confinementCaveats(of: changes) + nameCaveats(of: changes) + strayCaveats(of: changes)
+            + lostRollbackCaveats(of: changes)
         let last = jobCaveats(of: changes) + repeatedStepCaveats(of: changes) + stalePinCaveats(of: changes)
         return (first + lines + last).filter { seenLines.insert($0).inserted }.prefix(10).joined(separator: "\n")
     }

@@ -30,10 +30,12 @@ package struct SecretReporter {
     private let rights: Rights?
     private let readers: Readers?
     private let managers: [String]
+    private let stackRollbacks: [Source: Set<String>]
 
     package init(_ store: ReplicatedStore, _ observed: Observations, for asker: Asker) {
         (self.store, self.observed) = (store, observed)
         managers = store.memberRows.filter { $0.role == .manager }.map { store.shownName($0) }
+        stackRollbacks = store.stacksNeedingForRollback
         switch asker {
         case .administrator(let index): (rights, readers) = (nil, Readers(store, at: observed.time, index))
         case .user(let own): (rights, readers) = (own, nil)
@@ -110,7 +112,8 @@ package struct SecretReporter {
     /// A template can name only what its service or grant has, so its secrets are among those of the services.
     private func directUses(of secret: Secret) -> [Use] {
         var uses: [Use] = []
-        for id in Set(store.serviceIDs(using: secret.source) + store.serviceIDs(withTasksUsing: secret.source)) {
+        let present = Set(store.serviceIDs(using: secret.source) + store.serviceIDs(withTasksUsing: secret.source))
+        for id in present {
             guard let service = store.service(id) else {
                 uses.append(("tasks of a removed service", rights == nil))
                 continue
@@ -118,6 +121,12 @@ package struct SecretReporter {
             let isLogin = service.spec?.task?.container?.registry?.secretID == secret.id
             let words = isLogin ? "registry login of \(service.name)" : service.workload.description
             uses.append((words, sees(service.kind, id)))
+        }
+        for service in store.servicesNeedingForRollback(secret.source) where !present.contains(service.id) {
+            uses.append(("rollback of \(service.workload)", sees(service.kind, service.id)))
+        }
+        for stack in stackRollbacks[secret.source] ?? [] where present.isEmpty {
+            uses.append(("rollback of stack \(stack)", rights?.has(.view, on: stack) != false))
         }
         for user in store.rotationRules.seededSecrets(of: secret) {
             uses.append(("seed of \(user.name)", rights?.sees(user) != false))

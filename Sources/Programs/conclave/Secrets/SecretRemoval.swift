@@ -10,7 +10,8 @@ enum SecretRemoval {
             Remove secrets.
 
             A secret can't be removed while a service or a grant uses it. If only the tasks of removed services still \
-            use the secret, the command waits for those tasks to stop, for at most --timeout.
+            use the secret, the command waits for those tasks to stop, for at most --timeout. If a rollback would \
+            need the secret, the command removes it, and warns that the rollback is no longer possible.
 
             If the secret has hooks, its credential stays valid unless you pass --retire; on a terminal, the command \
             asks whether to retire it. If the secret has a driver, its credentials are retired unless you pass \

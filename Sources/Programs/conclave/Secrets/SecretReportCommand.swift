@@ -22,7 +22,7 @@ enum SecretReportCommand {
 
             The finding never-rotated means that the secret has its first value. rotation-failing: its driver or \
             hook has failed last time. older-pinned: a service is pinned to an earlier value. unused: no service, job, grant, \
-            registry login or driver needs it. unopened: a running task has opened none of its versions. \
+            registry login, driver or rollback needs it. unopened: a running task has opened none of its versions. \
             opens-unknown: a node can't tell that, has not reported yet, or is down. value-in-log: a program has printed a version that is \
             in use. known-to-leaver: a user who has lost access \
             could read a value that is still in use. known-to-compromised-node: "node compromised" has marked such a \

@@ -1,0 +1,39 @@
+import Model
+import Store
+
+extension Caveats {
+    /// Names the rollbacks that needed a secret or config which a command has removed.
+    func lostRollbackCaveats(of changes: [Change]) -> [String] {
+        let removals = changes.filter { $0.action == .removed && $0.source != nil }
+        guard !removals.isEmpty else { return [] }
+        // The removal has marked these services, so they are among the changes that its user may see.
+        let marked = changes.compactMap { change -> Service? in
+            guard case .service(let id) = change.object else { return nil }
+            return store.services[id].flatMap { $0.previousUnusable ? $0 : nil }
+        }
+        let stacks = store.stacksNeedingForRollback
+        return removals.flatMap { removal -> [String] in
+            let name = "\(removal.object.kind.word) \(removal.name)"
+            let services = marked.filter { ($0.previousSpec?.task).references.contains { $0.source == removal.source } }
+            let ofServices = services.map {
+                "\($0.workload) can't be rolled back any more, since its previous spec needs \(name)"
+            }
+            let ofStacks = (removal.source.flatMap { stacks[$0] } ?? []).sorted().map { stack in
+                // Only an administrator removes what is in no stack, and may see them all.
+                let shown = [stack, ""].contains(removal.stack) ? "stack \(stack)" : "another stack"
+                return "the last deploy of \(shown) can't be rolled back in full any more, since that needs \(name)"
+            }
+            return ofServices + ofStacks
+        }
+    }
+}
+
+extension Change {
+    fileprivate var source: Source? {
+        switch object {
+        case .secret(let id): .secret(id)
+        case .config(let id): .config(id)
+        case .service, .network, .rollout, .node, .cluster, .task: nil
+        }
+    }
+}
