@@ -24,7 +24,9 @@ extension FuzzTarget {
         name: "login-pairs", variants: 5,
         seeds: { ["eyJhIjoxfQ==,12,eyJhIjoyfQ==", "eyJhIjoxfQ=="].map { Bytes(utf8: $0) } },
         run: { (input) throws(Broken) in
-            guard !input.isEmpty, let pair = LoginPair(SecretBox(SecretBytes(copying: input))) else { return }
+            guard unsafe !input.isEmpty, let pair = LoginPair(SecretBox(unsafe SecretBytes(copying: input))) else {
+                return
+            }
             let again = LoginPair(pair.value)
             let isSame =
                 again?.stored == pair.stored && again?.untried == pair.untried && again?.version == pair.version
