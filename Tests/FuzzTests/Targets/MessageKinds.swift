@@ -20,6 +20,7 @@ extension MessageKind {
         .of(UndoDeploy.self), .of(RollBackStack.self),
         .of(MoveVolume.self), .of(VolumeList.self), .of(DeclareLost.self), .of(VolumeRules.self), .of(FileDigest.self),
         .of(LoggedValue.self), .of(Handover.self), .of(Listeners.self), .of(ConnectionHold.self),
+        .of(UnreachedImage.self),
         .of(ShownVolume.self), .of(ChangeVolume.self), .of(DeployedChange.self), .of(VolumeHome.self),
         .of(VolumePlace.self), .of(NodeVolumes.self), .of(Fault.self), .of(Problem.self), .of(ProblemObject.self),
         .of(Acceptance.self), .of(Permit.self), .of(UserKey.self), .of(OpenInvitation.self), .of(TokenTrust.self),
