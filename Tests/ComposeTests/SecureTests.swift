@@ -92,8 +92,9 @@ struct SecureTests {
 
     @Test func `a password that a deploy would read as a template is named`() throws {
         let secured = try Secured(
-            #"services: {a: {image: a, environment: {A_PASS: 'ab{{cd', B_PASS: '{{ .Task.Name }}'}}}"#)
-        #expect(secured.stack.leftovers.map(\.subject) == ["A_PASS"])
+            #"services: {a: {image: a, environment: {A_PASS: 'ab{{cd', B_PASS: '{{ .Task.Name }}', C_PASS: 'a{{.X}}b'}}}"#
+        )
+        #expect(secured.stack.leftovers.map(\.subject) == ["A_PASS", "C_PASS"])
     }
 
     @Test func `the URL of a webhook is a credential`() throws {

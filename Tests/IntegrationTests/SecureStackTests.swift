@@ -139,6 +139,24 @@ struct SecureStackTests {
         for verb in ["rollback", "stop", "restart"] { try project.must("stack \(verb) shop") }
     }
 
+    @Test func `the copies of the files that COMPOSE_FILE names keep its variables, and a stale one is named`() throws {
+        let project = try Project("composefile")
+        defer { project.cluster.tearDown() }
+        let folder = project.cluster.base.appending(path: "deploy")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        try project.write("COMPOSE_FILE=deploy/a.yml:deploy/b.yml\nSTAGE=live", to: ".env")
+        let variables = "{V_TOKEN: abcdef123456, V_STAGE: '${STAGE:-dev}'}"
+        try project.write("services: {app: {\(Project.task), environment: \(variables)}}", to: "deploy/a.yml")
+        try project.write("services: {app: {environment: {V_PASSWORD: ghijkl123456}}}", to: "deploy/b.yml")
+        let named = "-c deploy/a.secure.yml -c deploy/b.secure.yml"
+        #expect(try project.must("stack secure --yes shop").contains(named))
+        try project.must("stack deploy --wait \(named) shop")
+        #expect(try project.variables(of: "shop_app.1").contains(Data("V_STAGE=live".utf8)))
+
+        try FileManager.default.removeItem(at: folder.appending(path: "b.yml"))
+        #expect(try project.must("stack deploy shop").contains("deploy/b.yml is gone"))
+    }
+
     @Test func `a renamed service does not start beside its earlier self`() throws {
         let project = try Project("renamed")
         defer { project.cluster.tearDown() }

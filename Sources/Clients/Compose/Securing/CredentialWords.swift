@@ -13,8 +13,8 @@ enum CredentialWords {
 
     /// Whether a value has `{{` by chance, and names no secret, config, variable or placeholder.
     static func hasStrayBraces(_ value: String) -> Bool {
-        let meant = value.replacing(OwnTemplate.braces, with: "{{")
-        let actions = meant.split(separator: "{{", omittingEmptySubsequences: false).dropFirst()
+        guard !value.contains(OwnTemplate.braces) else { return true }
+        let actions = value.split(separator: "{{", omittingEmptySubsequences: false).dropFirst()
         return actions.contains { action in
             let start = action.drop { $0 == " " || $0 == "-" }
             return ![".", "secret ", "config ", "env ", "index "].contains(where: start.hasPrefix)

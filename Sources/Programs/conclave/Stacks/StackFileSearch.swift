@@ -44,10 +44,25 @@ struct StackFileSearch {
     /// The files that are gone, and have left only their copy.
     var missingPaths: [String] { originals.filter(Self.isOnlyCopy) }
 
+    /// Whether the paths are the project's files, each as it is or as its copy.
+    func isProject(_ paths: [String]) -> Bool {
+        paths.elementsEqual(originals) { path, original in
+            [original, SecureCopies.path(for: original)].contains {
+                $0.trimmingPrefix("./") == path.trimmingPrefix("./")
+            }
+        }
+    }
+
     /// The files for every other command. Where a file and its copy both exist, the running stack decides.
     func choosePaths(for context: StackContext, _ session: Session) throws(Failure) -> [String] {
         let paths = originals.map { Self.hasCopy($0) ? SecureCopies.path(for: $0) : $0 }
         let doubled = originals.filter { Self.exists($0) && Self.hasCopy($0) }
+        let secure = "conclave stack secure \(context.stack.isEmpty ? "STACK" : context.stack)"
+        // Whoever has removed the first file too keeps only the copies on purpose.
+        for gone in missingPaths where Self.exists(originals[0]) {
+            session.printWarning(
+                "\(gone) is gone, but \(SecureCopies.path(for: gone)) is still read; to set that aside: \(secure)")
+        }
         guard let original = doubled.first else { return paths }
         guard try isDeployed(from: paths, context, session) else {
             throw Failure(
@@ -60,7 +75,7 @@ struct StackFileSearch {
         for original in doubled where Self.changeTime(original) > Self.changeTime(SecureCopies.path(for: original)) {
             session.printWarning(
                 "\(original) is newer than \(SecureCopies.path(for: original)), which is read; to take over its changes: "
-                    + "conclave stack secure \(context.stack.isEmpty ? "STACK" : context.stack)")
+                    + secure)
         }
         return paths
     }

@@ -35,7 +35,7 @@ struct StackFiles {
             stack: stack, variables: Self.variables(), ignoresUnsupported: ignoresUnsupported,
             folder: try Self.folder(of: "-"), text: Self.text)
         // The current folder's `.env` may name the files, and then it counts beside the one in their folder.
-        let searched = paths.isEmpty ? [context.folder] : []
+        let searched = paths.isEmpty || Self.areProjectsCopies(paths, context, session) ? [context.folder] : []
         if paths.isEmpty {
             let here = try Self.readVariables(context, in: searched, session).reader
             let search = try StackFileSearch(variables: here.context.variables)
@@ -103,6 +103,14 @@ struct StackFiles {
         }
         let ignore = session.parsed.has("ignore-unsupported") ? ["--ignore-unsupported "] : []
         return (named + others + ignore).joined() + reader.context.stack.printable
+    }
+
+    /// Whether `-c` names the secure copies of the files that a command without it would find. They need the same variables.
+    private static func areProjectsCopies(_ paths: [String], _ context: StackContext, _ session: Session) -> Bool {
+        guard paths.contains(where: { $0.contains(".secure") }),
+            let here = try? readVariables(context, in: [context.folder], session).reader
+        else { return false }
+        return (try? StackFileSearch(variables: here.context.variables))?.isProject(paths) == true
     }
 
     /// Reads the files of `--env-file`, or else each folder's `.env`, as `docker compose` does.
