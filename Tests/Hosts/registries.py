@@ -161,6 +161,10 @@ def untried_logins(registry):
     unreached(registry.cluster)
     registry.await_version(stored + 3, "current", "it is stored when the daily check finds the stored one refused")
 
+    deploy("wrong")
+    registry.run(registry.deploying("third"))
+    expect("untried" not in registry.versions().values(), "a deploy with a login that works ends the wait of another")
+
 
 def own_authority():
     """the short case: with an authority of its own, logins and tags are tried, and the daily check works"""

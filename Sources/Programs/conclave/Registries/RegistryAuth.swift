@@ -1,6 +1,7 @@
 import CommandLine
 import Model
 import Registries
+import Store
 import Text
 import Wire
 
@@ -79,7 +80,8 @@ enum RegistryAuth {
         var fate = try verdict.fate(hasStored: held != nil) { () throws(Failure) in
             try session.hasLevel(FeatureLevel.untriedLogins)
         }
-        if fate == .stored, let stage {
+        // A deploy leaves an unchanged secret alone, and a login that works must end the trial of an earlier one.
+        if fate == .stored, held?.untriedVersion == nil, let stage {
             stage(PutSecret { ($0.spec, $0.value) = (secret, login.engineHeader) })
         } else if fate != .dropped, !session.parsed.has("dry-run") {
             let request = try RegistrySecret.storing(
