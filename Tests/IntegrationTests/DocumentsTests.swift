@@ -71,6 +71,22 @@ private struct Shop {
 
 @Suite(.ownProcess, .serialized, .enabled(if: RealEngine.canRun, "needs root, docker.io, podman and busybox-static"))
 struct DocumentsTests {
+    @Test func `a seed that a rollback would give back is not unused, and its removal warns`() throws {
+        let shop = try Shop(on: nil)
+        defer { shop.tearDown() }
+        try shop.put(["DB_PASSWORD": "first"])
+        let url = shop.cluster.base.appending(path: "shop.yml")
+        let file = try String(contentsOf: url, encoding: .utf8)
+        for seed in ["old", "new"] {
+            try shop.cluster.must("m1", "secret", "create", seed, "-", input: "store-token")
+            let seeded = file.replacing("{token: token}", with: "{token: \(seed)}") + "\n  \(seed): {external: true}"
+            try seeded.write(to: url, atomically: false, encoding: .utf8)
+            try #require(try shop.deploy().code == 0)
+        }
+        #expect(try shop.cluster.ask("secret report").output.contains("rollback of stack shop"))
+        #expect(try shop.cluster.ask("secret rm old").errors.contains("can't be rolled back in full"))
+    }
+
     @Test(arguments: ["process"] + RealEngine.kinds)
     func `a store's document becomes variables, whose keys come and go, and a bad one stops nothing`(kind: String)
         throws

@@ -12,13 +12,16 @@ extension Caveats {
             return store.services[id].flatMap { $0.previousUnusable ? $0 : nil }
         }
         let stacks = store.stacksNeedingForRollback
+        let seeded = store.stacksNeedingSeedForRollback
         return removals.flatMap { removal -> [String] in
             let name = "\(removal.object.kind.word) \(removal.name)"
             let services = marked.filter { ($0.previousSpec?.task).references.contains { $0.source == removal.source } }
             let ofServices = services.map {
                 "\($0.workload) can't be rolled back any more, since its previous spec needs \(name)"
             }
-            let ofStacks = (removal.source.flatMap { stacks[$0] } ?? []).sorted().map { stack in
+            var needing = removal.source.flatMap { stacks[$0] } ?? []
+            if removal.object.kind == .secret { needing.formUnion(seeded[removal.name.lowercased()] ?? []) }
+            let ofStacks = needing.sorted().map { stack in
                 // Only an administrator removes what is in no stack, and may see them all.
                 let shown = [stack, ""].contains(removal.stack) ? "stack \(stack)" : "another stack"
                 return "the last deploy of \(shown) can't be rolled back in full any more, since that needs \(name)"

@@ -31,11 +31,13 @@ package struct SecretReporter {
     private let readers: Readers?
     private let managers: [String]
     private let stackRollbacks: [Source: Set<String>]
+    private let seedRollbacks: [String: Set<String>]
 
     package init(_ store: ReplicatedStore, _ observed: Observations, for asker: Asker) {
         (self.store, self.observed) = (store, observed)
         managers = store.memberRows.filter { $0.role == .manager }.map { store.shownName($0) }
         stackRollbacks = store.stacksNeedingForRollback
+        seedRollbacks = store.stacksNeedingSeedForRollback
         switch asker {
         case .administrator(let index): (rights, readers) = (nil, Readers(store, at: observed.time, index))
         case .user(let own): (rights, readers) = (own, nil)
@@ -125,7 +127,8 @@ package struct SecretReporter {
         for service in store.servicesNeedingForRollback(secret.source) where !present.contains(service.id) {
             uses.append(("rollback of \(service.workload)", sees(service.kind, service.id)))
         }
-        for stack in stackRollbacks[secret.source] ?? [] where present.isEmpty {
+        let stacks = (stackRollbacks[secret.source] ?? []).union(seedRollbacks[secret.name.lowercased()] ?? [])
+        for stack in stacks.sorted() where present.isEmpty {
             uses.append(("rollback of stack \(stack)", rights?.has(.view, on: stack) != false))
         }
         for user in store.rotationRules.seededSecrets(of: secret) {
