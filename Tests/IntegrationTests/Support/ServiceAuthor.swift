@@ -104,7 +104,13 @@ struct ServiceAuthor {
                 "{type: tmpfs, target: \(target), tmpfs: {size: \(serial * 4096)}}",
             ]
         }
-        return keyedList("volumes", choices)
+        // Compose's choice between two spellings of a target in one list depends on the earlier files.
+        return keyedList("volumes", choices) { item, list in
+            ["/d", "/e", "/f"].contains { target in
+                item.hasSuffix(":\(target)/:ro'")
+                    && list.contains { $0.hasSuffix(target) || $0.contains(": \(target),") }
+            }
+        }
     }
 
     private mutating func devices() -> String {
@@ -167,10 +173,12 @@ struct ServiceAuthor {
     }
 
     /// A list whose items replace each other.
-    private mutating func keyedList(_ key: String, _ choices: [String]) -> String {
+    private mutating func keyedList(
+        _ key: String, _ choices: [String], omitting isOmitted: (String, [String]) -> Bool = { _, _ in false }
+    ) -> String {
         let items = sample(of: choices.filter { !spent.contains([key, $0]) }, atMost: 3)
         spent.formUnion(items.map { [key, $0] })
-        return "[\(items.joined(separator: ", "))]"
+        return "[\(items.filter { !isOmitted($0, items) }.joined(separator: ", "))]"
     }
 
     private mutating func mapping(_ choices: KeyValuePairs<String, [String]>) -> String {

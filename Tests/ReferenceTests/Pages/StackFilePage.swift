@@ -110,6 +110,14 @@ enum StackFilePage {
             "An item that repeats an earlier one exactly, after another has replaced that, as in `A=1`, `A=2`, `A=1`",
             "may drop the repetition, in version 5.5.1.", "takes the last item.",
         ],
+        [
+            "Mounts at `/data/` and at `/data` in one service, or in the services that it extends",
+            "may take an earlier one.", "takes the last.",
+        ],
+        [
+            "A dependency with `required: false`, which a later file's include names again without `required`",
+            "makes it required.", "keeps it optional.",
+        ],
         ["The tag `!merge`, and any other unknown tag", "ignores it.", "refuses it."],
         [
             "A later file that publishes a port for another target", "keeps both, and can't start the container.",
