@@ -105,6 +105,7 @@ class Store:
         self.assertEqual(self.must().value, '{"a":"","b":"1.10","c":5,"d":null}')
         self.fails_once('the key "a" has an object', 200, self.holding('{"a": {"b": "hunter2"}}'))
         self.fails_once("has no fields", 200, self.holding('["hunter2"]'))
+        self.fails_once("every variable", 200, self.holding("{}"))
         many = {f"K{number}": "hunter2" for number in range(501)}
         self.fails_once("more than 500 keys", 200, self.holding(json.dumps(many)))
 

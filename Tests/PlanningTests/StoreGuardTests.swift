@@ -24,7 +24,7 @@ struct StoreGuardTests {
         #expect(try leader.fail(code) == ["s0"])
         #expect(leader.driven.allSatisfy { $0.rotation?.asked == .zero && $0.rotation?.failures == 1 })
         let fault = try #require(leader.driven.last?.rotation?.fault)
-        #expect(fault.text.contains("conclave secret rotate s0") && fault.output.revealed == "said")
+        #expect(fault.text.contains("repeating the command") && fault.output.revealed == "said")
     }
 
     @Test(arguments: [(DriverExit.refused, 3), (.seedRefused, 10)])
@@ -52,6 +52,7 @@ struct StoreGuardTests {
         #expect(try leader.fail(.refused) == ["s0"])
         for name in ["s1", "s2", "s3"] { try leader.rotate(name) }
         #expect(try leader.fail(.refused) == [])
+        #expect(leader.driven[1].rotation?.fault?.text.contains("conclave secret rotate s0") == true)
         try leader.rotate("s0")
         #expect(try leader.fail(.refused) == ["s0"])
         try leader.rotate("s5", force: true)
@@ -83,6 +84,20 @@ struct StoreGuardTests {
         leader.checks = 0
         leader.wait(600)
         #expect(try leader.fail(.refused) == [] && leader.checks == 0)
+    }
+
+    @Test func `a secret whose check was refused goes on reading its value`() throws {
+        var leader = try Leader(driver: "vault", secrets: 1, schedule: "1m", isSeeded: true)
+        try leader.succeed()
+        leader.verdict = (.refused, [:])
+        leader.checks = 0
+        while leader.checks == 0 {
+            leader.wait(1)
+            try leader.succeed()
+        }
+        leader.verdict = nil
+        leader.wait(61)
+        #expect(try leader.succeed() == ["s0"])
     }
 
     @Test func `a run that began before a refusal does not disprove it`() throws {

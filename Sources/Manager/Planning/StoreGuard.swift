@@ -34,7 +34,6 @@ struct StoreGuard {
     private struct Refusal {
         /// As it was when its run began.
         let secret: Secret
-        let program: HookCall.Program
         let output: ProgramOutput
         /// A request before this entry was made without knowing of the refusal.
         let index: Index
@@ -161,7 +160,7 @@ extension StoreGuard {
             case .prepare, .retire: secret?[version: run.call.version]?.hook?.fault
             }
         return Refusal(
-            secret: run.secret, program: run.call.program, output: fault?.output ?? ProgramOutput(),
+            secret: run.secret, output: fault?.output ?? ProgramOutput(),
             index: store.index, until: now + LoginGuard.hold)
     }
 
@@ -169,7 +168,7 @@ extension StoreGuard {
     /// `--force`, or if the refused secret is gone, changed or part of that request, as when a deploy is repeated.
     private static func mayRetry(_ run: HookRun, after refusal: Refusal, in store: ReplicatedStore) -> Bool {
         let isOwn = run.call.secret == refusal.secret.id
-        if isOwn, run.call.program == .obtain, refusal.program == .obtain { return true }
+        if isOwn, run.call.program == .obtain { return true }
         guard run.request > refusal.index else { return false }
         guard !isOwn, let refused = unchangedSecret(of: refusal, in: store) else { return true }
         return run.isForced(after: refusal.index) || refused.rotation?.asked ?? .zero > refusal.index
@@ -186,9 +185,12 @@ extension StoreGuard {
         if unchangedSecret(of: refusal, in: store) != nil {
             retried = isShown ? refusal.secret.name : "--force \(run.secret.name)"
         }
+        // A command takes back a new secret that has got no value.
+        let isNew = isShown && run.secret.versions.isEmpty && refusal.secret.versions.isEmpty
+        let retry = isNew ? "repeating the command" : "\"conclave secret rotate \(retried)\""
         return Fault(
             text: "not tried, since the same login has failed for \(isShown ? refusal.secret.name : "another secret") "
-                + "(\"conclave secret rotate \(retried)\" tries it again)",
+                + "(\(retry) tries it again)",
             output: isShown ? refusal.output : ProgramOutput())
     }
 }

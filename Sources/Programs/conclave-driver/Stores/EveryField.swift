@@ -37,6 +37,7 @@ extension JSON {
             }
         }
         if object.isEmpty, let lack = lacks.first { throw Failure(lack) }
+        guard !object.isEmpty else { throw Self.refusal("it is empty, and would take every variable away") }
         let document = JSON.object(object).utf8
         do { _ = try FlatDocument(reading: document) } catch { throw Self.refusal("\(error)") }
         return document

@@ -121,12 +121,12 @@ struct StackDrivers {
         return rollouts
     }
 
-    /// An earlier deploy may have been interrupted while a store delayed it. If its request is over, the store's pause
-    /// would refuse a new one; a forced run learns the pause anew, and is delayed by it.
+    /// An earlier deploy may have been interrupted while a store delayed it. If its request is over, the store's pause or
+    /// another secret's refusal would bar a new one. A forced run asks anew, and the deploy ends at its first failure.
     private func repeatRun(of secret: Secret) throws(Failure) {
         guard !secret.isDelayedByStore else { return }
-        let isResting = secret.driverTraits.readsStore && secret.rotation?.restsUntil ?? .zero != .zero
-        try RotateCommand.askForRun(of: secret, change: VersionChange { $0.force = isResting }, session)
+        let change = VersionChange { $0.force = secret.driverTraits.readsStore }
+        try RotateCommand.askForRun(of: secret, change: change, session)
     }
 
     /// Undoes the step as far as possible, after it or the rest of the deploy was refused.
