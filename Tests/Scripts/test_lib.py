@@ -1,4 +1,4 @@
-"""The shared functions of the scripts, with a stand-in for apt."""
+"""The shared functions of the scripts. apt has a stand-in."""
 
 import os
 import subprocess
@@ -29,3 +29,20 @@ class PackageLists(unittest.TestCase):
     def test_another_error_is_passed_on(self):
         ran = update_after("E: Malformed entry")
         self.assertEqual((ran.returncode, ran.stderr), (1, "test: apt-get update failed: E: Malformed entry\n"))
+
+
+class Search(unittest.TestCase):
+    def search(self, *names):
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "leak").write_bytes(b"\0a canary\xff")
+            Path(folder, "clean").write_text("nothing")
+            Path(folder, "loop").symlink_to("loop")
+            command = ["sh", "-c", '. "$0"; files_containing "$@"', LIBRARY, *names]
+            ran = subprocess.run(command, cwd=folder, input="x\ncanary\n", capture_output=True, text=True, check=True)
+            return ran.stdout, ran.stderr
+
+    def test_a_vanished_file_is_no_error(self):
+        self.assertEqual(self.search("vanished", "clean", "leak"), ("leak\n", ""))
+
+    def test_another_error_is_shown(self):
+        self.assertEqual(self.search("loop"), ("", "grep: loop: Too many levels of symbolic links\n"))

@@ -122,7 +122,7 @@ end_shop() {
     echo "the only login left: ${users[-1]}"
     same_pids shop "$before"
 
-    found=$(grep -rlFf <(printf '%s\n' "$admin_password" "${passwords[@]}") "$base"/*/state "$base"/*.log "$base/postgres/data")
+    found=$(printf '%s\n' "$admin_password" "${passwords[@]}" | files_containing "$base"/*/state "$base"/*.log "$base/postgres/data")
     [ -z "$found" ] || die "a password was found on disk: $found"
     echo "$output" | grep -qFf <(printf '%s\n' "${passwords[@]}") && die "a password was found in the tasks' output"
     echo "none of the ${#passwords[@]} passwords is in a state directory, a log or PostgreSQL's files"

@@ -65,6 +65,12 @@ need_arm64_emulation() {
         fail "this kernel can't start programs for another processor"
 }
 
+# Prints the files below the given paths that contain a line of standard input. Running programs rename and remove files
+# during the search, which is no error.
+files_containing() {
+    { LC_ALL=C grep -rlF -D skip -f - "$@" 2>&1 >&3 | grep -v ': No such file or directory$' >&2; } 3>&1 || true
+}
+
 # Tells the step of Tools/test that this script runs in, if any, to call `Tools/$1 stop $2` should the folder $2 be left.
 stop_with_step() { [ -z "${CONCLAVE_STEP_FIXTURES:-}" ] || printf '%s %s\n' "$1" "$2" >>"$CONCLAVE_STEP_FIXTURES"; }
 
