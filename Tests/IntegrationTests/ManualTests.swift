@@ -52,7 +52,7 @@ import Testing
         let toured = Tour.allCases.flatMap(\.paths)
         let untested = try files.filter { try !toured.contains($0.path) && !Page($0).steps.isEmpty }.map(\.path)
         #expect(untested == [])
-        let calls = try Self.grep("-oh", "--include=*Tests.swift", #"Tour\.\w+\.followPages"#)
+        let calls = try Self.grep("-oh", "--include=*Tests*.swift", #"Tour\.\w+\.followPages"#)
         #expect(Tour.allCases.filter { !calls.contains("Tour.\($0).followPages") } == [])
     }
 

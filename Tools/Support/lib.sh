@@ -74,6 +74,21 @@ files_containing() {
 # Tells the step of Tools/test that this script runs in, if any, to call `Tools/$1 stop $2` should the folder $2 be left.
 stop_with_step() { [ -z "${CONCLAVE_STEP_FIXTURES:-}" ] || printf '%s %s\n' "$1" "$2" >>"$CONCLAVE_STEP_FIXTURES"; }
 
+# Prints the fingerprint of the secret key that $1 names. A name must fit only one, or hosts would be told to trust several.
+signing_key() {
+    local found
+    # shellcheck disable=SC2086
+    need_packages $SIGNING_PACKAGES
+    found=$(gpg --batch --with-colons --list-secret-keys -- "$1" 2>/dev/null |
+        awk -F : '$1 == "fpr" && previous == "sec" { print $10 } { previous = $1 }') || true
+    [ -n "$found" ] || fail "gpg has no secret key $1; see gpg --list-secret-keys"
+    [ "$(echo "$found" | wc -l)" -eq 1 ] || fail "gpg has several secret keys for $1; give the fingerprint of one"
+    echo "$found"
+}
+
+# Signs with the key $1; the other arguments are gpg's.
+sign_with() { gpg --batch --yes --digest-algo SHA512 --local-user "$@" || fail "gpg could not sign with the key $1"; }
+
 need_swift() {
     command -v swift >/dev/null || fail "swift is not on the PATH; Conclave needs Swift 6.3 (https://swift.org/install)"
     case "$(swift --version 2>&1)" in
@@ -87,6 +102,7 @@ BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libse
 PACKAGE_PACKAGES="dpkg-dev binutils python3"
 # What the client's image has of Debian.
 PACKAGE_PACKAGES="$PACKAGE_PACKAGES busybox-static ca-certificates curl openssh-client socat tini"
+SIGNING_PACKAGES="gpg gpg-agent"
 SITE_PACKAGES="mkdocs mkdocs-material"
 RUN_PACKAGES="bubblewrap nftables iproute2 conntrack wireguard-tools wireguard-go tzdata"
 ROTATION_PACKAGES="curl postgresql nginx openssl inotify-tools"
@@ -104,8 +120,8 @@ TEST_PACKAGES="$TEST_PACKAGES nginx haproxy"
 TEST_PACKAGES="$TEST_PACKAGES age certbot pebble"
 # A UDP server for the tasks, and a resolver for their hosts.
 TEST_PACKAGES="$TEST_PACKAGES socat dnsmasq-base"
-# What makes the package, and systemd's programs.
-TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES systemd-container"
+# What makes and signs the package, and systemd's programs.
+TEST_PACKAGES="$TEST_PACKAGES $PACKAGE_PACKAGES $SIGNING_PACKAGES gpgv systemd-container"
 # Only for Tools/test --all: the languages of the manual's examples, the databases whose passwords are rotated beside Redis,
 # and what tests the package, its booted hosts, its metrics, its page and its manual.
 HEAVY_TEST_PACKAGES="golang-go default-jdk-headless nodejs postgresql mariadb-server-core mariadb-client-core"

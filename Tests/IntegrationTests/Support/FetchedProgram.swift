@@ -10,9 +10,14 @@ enum FetchedProgram {
     static let traefik = fetchProgram("traefik", package: "traefik")
     static let vault = fetchProgram("vault", package: "vault")
 
-    private static func fetchProgram(_ name: String, package: String) -> String? {
-        let script = Repository.root.appending(path: "Tools/Support/fetch-program").path
-        guard let finished = try? run(script, [package, name]), finished.code == 0 else { return nil }
+    /// The folder that has these packages of conda-forge. Another list of packages needs another name.
+    static func fetchPackages(named name: String, _ packages: [String]) -> String? {
+        let script = Repository.root.appending(path: "Tools/Support/fetch-packages").path
+        guard let finished = try? run(script, [name] + packages), finished.code == 0 else { return nil }
         return finished.lines.last
+    }
+
+    private static func fetchProgram(_ name: String, package: String) -> String? {
+        fetchPackages(named: package, [package]).map { "\($0)/bin/\(name)" }
     }
 }

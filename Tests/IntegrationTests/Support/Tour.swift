@@ -6,6 +6,7 @@ enum Tour: CaseIterable {
     case databases, vault, stores, tokens
     case mainJob, scripts, applications, hostPrograms, jobs, rotation, containers, installation, operations, recovery
     case commands, problems
+    case publishing
     case volumes, networks, gateway, data, logins, team, certificates, acme, unlocking, dumps
     case signOn
 
@@ -32,6 +33,7 @@ enum Tour: CaseIterable {
                 "Secrets/SigningKeys",
                 "Secrets/WriteSource")
         case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
+        case .publishing: ["\(Markdown.manual)/Contributors/Publish.md"]
         case .networks: Self.users("Services/PublishPort", "Services/Networks", "Services/CheckNetworks")
         case .logins: Self.users("Start/FromDotEnv", "Services/DeployOrder", "Secrets/ServiceLogins")
         case .team: Self.users("Team/AddUser", "Team/Allowances", "Team/CI", "Team/OwnTools", "Team/WhoCan")

@@ -16,6 +16,7 @@ enum UnrunCommands {
         "Tools/torture": "It takes minutes. Tools/soak runs it.",
         "Tools/fuzz": "It needs a build with sanitizers. Tools/soak runs it.",
         "Tools/package": "It makes a release build. Packages runs it with --debug.",
+        "Tools/Packaging/apt-repository": "It needs a key. PackageTests runs it with one of its own.",
         "Tools/freeze": "It writes a release's records into the repository.",
         "python3 Tools/Freezing/logs.py": "It builds another checkout. Tools/freeze runs it.",
         "Tools/wire": "It builds first, and `accept` rewrites the repository. Tools/test runs `wire check`.",
