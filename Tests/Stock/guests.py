@@ -35,6 +35,9 @@ def report(holds, claim, seen=""):
 
 
 class Guest:
+    # A command that asks whether the security module is on, and its answer.
+    confinement = ("aa-enabled", "Yes")
+
     def __init__(self, folder, number, engine, package):
         self.folder, self.number, self.engine, self.package = folder, number, engine, package
         self.name, self.address, self.ipv6 = f"guest{number}", f"10.0.0.1{number}", f"[fd00::1{number}]"
@@ -96,6 +99,7 @@ class Guest:
         """Leaves the guest as the only node of a new cluster, with its engine."""
         if self._call("on", "true")[0]:
             self.control("boot")
+        self.prepare_system()
         self.must(f"{SYSTEMCTL} enable --now {self.units}")
         if not self.is_installed:
             self._install()
@@ -105,6 +109,9 @@ class Guest:
             rm -rf /srv/marks; install -d -m 777 /srv/marks
             conclave swarm init --advertise-addr {self.address}""")
         self.wait_for_runners()
+
+    def prepare_system(self):
+        """Lets a subclass change the booted system before its engine starts."""
 
     def _install(self):
         image = subprocess.check_output(["tar", "-c", "-C", TOP / "Tests/IntegrationTests/Stacks/Image", "."])

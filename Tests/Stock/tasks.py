@@ -9,10 +9,11 @@ SERVER = f"trap exit TERM; {IDLE}"
 
 def main_job(guest):
     """a secret is delivered, rotated and rolled back"""
+    question, answer = guest.confinement
     guest.check(
         "the host is stock",
-        "uname -v; stat -fc %T /sys/fs/cgroup; cat /proc/swaps; aa-enabled",
-        "Debian.*cgroup2fs.*/dev/vdb.*Yes",
+        f"uname -v; stat -fc %T /sys/fs/cgroup; cat /proc/swaps; {question}",
+        f"Debian.*cgroup2fs.*/dev/vdb.*{answer}",
     )
     guest.must("echo key-1 | conclave secret create api -")
     refusals = "dmesg | grep -c noswap"
