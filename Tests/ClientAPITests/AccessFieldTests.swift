@@ -221,7 +221,12 @@ import Wire
         for refusal in refusals {
             #expect(refusal?.code == .denied)
             guard one.flags.hasSuffix("--root") else {
-                #expect(refusal?.advice == "ask an administrator to run: conclave stack allow shop \(one.flags)")
+                let creations = [
+                    "--secret mail_key": "conclave secret create mail_key FILE (unless it exists), then ",
+                    "--config mail_conf": "conclave config create mail_conf FILE (unless it exists), then ",
+                ]
+                let commands = creations[one.flags, default: ""] + "conclave stack allow shop \(one.flags)"
+                #expect(refusal?.advice == "ask an administrator to run: \(commands)")
                 continue
             }
             #expect(

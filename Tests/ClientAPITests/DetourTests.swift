@@ -208,6 +208,42 @@ import Wire
                 && refusal.why.contains("root on every node"))
     }
 
+    @Test func `the advice for a secret and a config that do not exist yet works in its order`() throws {
+        let creation = Operation.service(
+            Team.spec("shop_new") {
+                $0.task?.program?.secrets = [.named("token")]
+                $0.task?.program?.configs = [.named("site")]
+            })
+        let advice =
+            "ask an administrator to run: conclave secret create token FILE (unless it exists), then "
+            + "conclave config create site FILE (unless it exists), then "
+            + "conclave stack allow shop --secret token --config site"
+        #expect(team.refusal(creation)?.advice == advice)
+
+        var change = ChangeAllowances { $0.stack = "shop" }
+        change.added = [Allowance(.secret, "mail_key"), Allowance(.secret, "token"), Allowance(.config, "site")]
+        let early = team.refusal(.changeAllowances(change), as: nil)
+        #expect(early?.code == .notFound)
+        #expect(
+            early?.advice
+                == "conclave secret create token FILE, then conclave config create site FILE, then this command again")
+
+        try team.must(.secret("token"))
+        try team.must(.config("site"))
+        #expect(team.refusal(creation)?.advice == advice, "the deployer does not learn what exists")
+        try team.must(.changeAllowances(change))
+        #expect(team.refusal(creation) == nil)
+    }
+
+    @Test func `advice for many secrets stays short, and creates each one that it allows`() throws {
+        let names = (10..<60).map { "token\($0)" }
+        let spec = Team.spec("shop_new") { $0.task?.program?.secrets = names.map { .named($0) } }
+        let advice = try #require(team.refusal(.service(spec))).advice
+        #expect(advice.hasPrefix("as the first of several steps") && advice.utf8.count < 1000)
+        let allowed = names.filter { advice.contains("--secret \($0)") }
+        #expect(!allowed.isEmpty && allowed == names.filter { advice.contains("create \($0) FILE") })
+    }
+
     @Test func `logs stay readable while only a port is missing`() throws {
         var readsLogs: Bool? {
             (try? Rights.of(team.origin(of: "ann").user, in: team.store, at: team.store.time))?.readsLogs(of: "shop")

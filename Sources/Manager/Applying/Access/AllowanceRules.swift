@@ -12,6 +12,9 @@ import Wire
 /// An allowance for an object holds its ID, so that it does not pass to a later object of the same name. A withdrawn
 /// allowance that may have shown values is remembered, so that `who-can` can tell who may still know them.
 enum AllowanceRules {
+    /// As many commands as fit into the advice of one refusal.
+    private static let advisedCreations = 7
+
     static func changeAllowances(_ change: ChangeAllowances, _ tx: inout Transaction) throws(Failure) -> Outcome {
         try Names.checkStack(change.stack)
         var row = tx.store.allowances[change.stack] ?? StackAllowances { $0.stack = change.stack }
@@ -32,11 +35,7 @@ enum AllowanceRules {
         for given in change.added + (change.addsCurrent ? currentNeeds(of: change.stack, tx.store) : []) {
             var allowance: Allowance
             do throws(Failure) { allowance = try resolved(given, tx.store) } catch {
-                var failure = error
-                if failure.code == .notFound {
-                    failure.advice = "create it first: conclave \(given.kind.word) create \(given.value.shellWord)"
-                }
-                throw failure
+                throw error.code == .notFound ? advisingCreation(error, of: change.added, tx.store) : error
             }
             guard !row.allowances.contains(where: { $0.isSame(as: allowance) && $0.id == allowance.id }) else {
                 continue
@@ -74,6 +73,23 @@ enum AllowanceRules {
         }
         if row.allowances.isEmpty, row.ended.isEmpty { tx.removeSilently(row) } else { tx.putSilently(row) }
         return Outcome { $0.revision = tx.index }
+    }
+
+    /// Names the secrets and configs to create first. To allow a mere name would not be safe: whoever created an object
+    /// of that name later would give it to the stack without knowing.
+    private static func advisingCreation(_ failure: Failure, of added: [Allowance], _ store: ReplicatedStore) -> Failure
+    {
+        func isAbsent(_ given: Allowance) -> Bool {
+            do throws(Failure) { _ = try resolved(given, store) } catch { return error.code == .notFound }
+            return false
+        }
+        let commands = added.filter(isAbsent).compactMap(\.creationCommand).distinct
+        guard !commands.isEmpty else { return failure }
+        let steps = commands.prefix(advisedCreations).map { $0.prefix(bytes: 120).printable } + ["this command again"]
+        return Failure(
+            .notFound, failure.message,
+            why: "only what exists can be allowed, so that nobody shares a secret or config just by choosing its name",
+            try: steps.joined(separator: ", then "))
     }
 
     /// The allowances that a stack's services lack for what they use now. A secret that a driver logs in with (a

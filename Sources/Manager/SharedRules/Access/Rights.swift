@@ -126,7 +126,7 @@ package final class Rights {
     package func refusal(of violation: Violation, in stack: String) -> Failure {
         Failure(
             .denied, "stack \(stack) lacks an allowance", why: violation.explanation,
-            try: violation.advice(for: stack, lead: Self.lead))
+            try: violation.advice(for: stack, lead: Self.lead, mayNameAbsent: true))
     }
 
     package func refusal(_ deed: String, why: String, try advice: String) -> Failure {

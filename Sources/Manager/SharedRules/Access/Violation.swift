@@ -75,7 +75,7 @@ package struct Violation {
         // The user must not learn which objects exist.
         let text =
             text
-            + (missing.contains { [.secret, .config].contains($0.kind) }
+            + (missing.contains { $0.creationCommand != nil }
                 ? ". A secret or config must exist before it can be allowed" : "")
         guard remedy == nil, missing.contains(.root) else { return text }
         return "\(text). With --root, the stack's deployers are root on every node, and can read every secret"
@@ -88,14 +88,23 @@ package struct Violation {
 
     /// What to do, with a command that is accepted and suffices.
     ///
-    /// - Parameter lead: comes before the command.
-    package func advice(for stack: String, lead: String = "") -> String {
+    /// - Parameters:
+    ///   - lead: comes before the command.
+    ///   - mayNameAbsent: whether the secrets and configs may not exist yet. The advice then begins with their creation,
+    ///     whether or not they exist, since the user must not learn that.
+    package func advice(for stack: String, lead: String = "", mayNameAbsent: Bool = false) -> String {
         if let remedy { return remedy }
+        func creation(for allowance: Allowance) -> String {
+            guard mayNameAbsent, let command = allowance.creationCommand else { return "" }
+            return "\(command) (unless it exists), then "
+        }
         func command(_ allowances: [Allowance], bytes: Int) -> String {
-            let all = allowances.withPortRanges.map(\.flag).distinct
-            let flags = all.firstThatFit(bytes: bytes, separator: " ")
+            let needed = allowances.withPortRanges
+            let all = needed.map { creation(for: $0) + $0.flag }.distinct
+            let flags = needed.map(\.flag).distinct.prefix(all.firstThatFit(bytes: bytes, separator: " ").count)
+            let creations = needed.filter { flags.contains($0.flag) }.map(creation).distinct.joined()
             return (flags.count < all.count ? "as the first of several steps, " : "")
-                + "\(lead)conclave stack allow \(stack.shellWord) \(flags.joined(separator: " "))"
+                + "\(lead)\(creations)conclave stack allow \(stack.shellWord) \(flags.joined(separator: " "))"
         }
         guard let edits else { return command([.root], bytes: 0) }
         guard !edits.isEmpty else { return command(narrowed, bytes: 800) }
@@ -126,6 +135,13 @@ extension [String] {
             room -= text.utf8.count + separator.utf8.count
             return room >= 0 || text == first
         }
+    }
+}
+
+extension Allowance {
+    /// The command that creates the secret or config; `nil`: the allowance is for something that need not exist.
+    package var creationCommand: String? {
+        [.secret, .config].contains(kind) ? "conclave \(kind.word) create \(value.shellWord) FILE" : nil
     }
 }
 

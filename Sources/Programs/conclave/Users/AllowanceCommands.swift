@@ -56,6 +56,9 @@ enum AllowanceCommands {
             resources that you allow here. A stack that stays within these limits is called confined. While one of its \
             services uses anything else, its deployers have only the rights of the operate role. Administrators need \
             no allowances.
+
+            Create a secret or config before you allow it. The allowance is for that object, and does not pass to a \
+            later one of the same name.
             """,
         examples: [
             Example("conclave stack allow shop --network proxy --port 443", "Allow a shared network and a port"),
@@ -104,7 +107,7 @@ enum AllowanceCommands {
         arguments: [Argument("STACK", .any, offering: [.stacks])]
     ) { session throws(Failure) in
         var listing = Listing([
-            .name(), .init("Confined", "CONFINED"), .init("Allowed", "ALLOWED", .cut(24)),
+            .name(), .init("Confined", "CONFINED"), .init("Allowed", "ALLOWED", .below),
             .init("Note", "NOTE", .below),
         ])
         for stack in try listStacks(session.parsed.arguments, session) {
