@@ -57,6 +57,40 @@ private func help(_ line: String) throws -> String {
     }
 }
 
+@Test func `a program with topics begins with its first steps, and lists each command under its task`() throws {
+    let grouped = Command<Int>(
+        "tool", "Keeps things", firstSteps: [Example("tool add", "Add one")], flags: [.boolean("all", nil, "All")],
+        topics: [
+            .init("change things", [Command("add", "Add a thing", action: 1)]),
+            .init("look around", [Command("history", "Show changes", action: 2)]),
+        ])
+    guard case .help(let text) = try grouped.parse(["--help"]) else { throw UsageError("no help") }
+    #expect(
+        text == """
+            Usage:  tool COMMAND
+
+            Keeps things
+
+            First steps:
+              # Add one
+              $ tool add
+
+            Commands to change things:
+              add       Add a thing
+
+            Commands to look around:
+              history   Show changes
+
+            Global Options:
+                  --all   All
+
+            Run 'tool COMMAND --help' for more information on a command.
+
+            """)
+    guard case .run(let parsed) = try grouped.parse(["history"]) else { throw UsageError("help") }
+    #expect(parsed.command.action == 2)
+}
+
 @Test func `help lists aliases and choices`() throws {
     let text = try help("secret ls --help")
     #expect(text.contains("Aliases:\n  tool secret ls, tool secret list\n"))

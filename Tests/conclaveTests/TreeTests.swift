@@ -58,6 +58,28 @@ func session(_ words: [String]) throws -> Session {
     }
 }
 
+@Test func `the first steps are commands that are understood`() {
+    #expect(Tree.program.examples.first?.line == "conclave swarm init")
+    for step in Tree.program.examples {
+        #expect(throws: Never.self, "\(step.line)") {
+            _ = try session(step.line.split(separator: " ").dropFirst().map(String.init))
+        }
+    }
+}
+
+@Test(arguments: [
+    ("down", "stack rm STACK"), ("down", "stack stop STACK"), ("service down", "service rm SERVICE"),
+    ("cluster down", "cluster up --remove HOST FILE"), ("rollback", "stack rollback STACK"),
+    ("rollback", "service rollback SERVICE"), ("rollback", "secret rollback SECRET"),
+    ("rotate", "secret rotate SECRET"), ("rotate", "secret update SECRET FILE"), ("rotate", "swarm rotate-keys"),
+    ("stack rotate", "secret rotate SECRET"), ("service rotate", "secret rotate SECRET"),
+])
+func `down, rollback and rotate lead to a command that is understood`(typed: String, advised: String) throws {
+    let error = #expect(throws: UsageError.self) { _ = try session(typed.split(separator: " ").map(String.init)) }
+    #expect(error?.message.contains("conclave \(advised)") == true)
+    _ = try session(advised.split(separator: " ").map(String.init))
+}
+
 @Test func `every argument that names an object or a file is completed`() {
     walk(Tree.program, []) { command, path in
         for argument in command.arguments where argument.offers.isEmpty {

@@ -3,6 +3,18 @@
 ///
 /// Help, errors, completion scripts and manual pages all come from this declaration.
 package struct Command<Action> {
+    /// A newcomer knows the task, but not the command's name. So help lists the commands for one task together.
+    package struct Topic {
+        /// Completes the heading "Commands to", such as `run applications`.
+        package var purpose: String
+        package var commands: [Command<Action>]
+
+        package init(_ purpose: String, _ commands: [Command<Action>]) {
+            self.purpose = purpose
+            self.commands = commands
+        }
+    }
+
     package var name: String
     package var aliases: [String] = []
     /// One line for the list of commands, without a full stop.
@@ -22,6 +34,8 @@ package struct Command<Action> {
     package var arguments: [Argument] = []
     package var action: Action?
     package var commands: [Command<Action>] = []
+    /// The same commands, as help groups them; empty: help shows one list.
+    package private(set) var topics: [Topic] = []
 
     /// A command with an action.
     package init(
@@ -60,9 +74,22 @@ package struct Command<Action> {
         self.commands = commands
         self.refusedCommands = refusedCommands
     }
+
+    /// A program with too many commands for one list. Its help begins with `firstSteps`.
+    package init(
+        _ name: String, _ summary: String, firstSteps: [Example], flags: [Flag] = [], refused: [String: String] = [:],
+        topics: [Topic], refusedCommands: [String: String] = [:]
+    ) {
+        self.init(
+            name, summary, flags: flags, refused: refused, commands: topics.flatMap(\.commands),
+            refusedCommands: refusedCommands)
+        examples = firstSteps
+        self.topics = topics
+    }
 }
 
 extension Command: Sendable where Action: Sendable {}
+extension Command.Topic: Sendable where Action: Sendable {}
 
 /// An example command line and its explanation.
 package struct Example: Sendable {

@@ -22,8 +22,9 @@ extension Command {
                 Wrap.lines(example.note, width: width - 4).map { "  # \($0)" }.joined(separator: "\n")
                     + "\n  $ " + example.line
             }
-            sections.append("Examples:\n" + lines.joined(separator: "\n\n"))
+            sections.append((topics.isEmpty ? "Examples:\n" : "First steps:\n") + lines.joined(separator: "\n\n"))
         }
+        sections += topics.map { "Commands to \($0.purpose):\n" + list($0.commands, width: width) }
         let isProgram = path == program.name
         if !flags.isEmpty {
             sections.append(
@@ -34,14 +35,17 @@ extension Command {
             sections.append("Global Options:\n" + Self.table(program.flags, width: width))
         }
         if !commands.isEmpty {
-            let widest = commands.map(\.name.count).max() ?? 0
-            let lines = commands.map { command in
-                Wrap.hanging("  " + command.name, command.summary, indent: widest + 5, width: width)
-            }
-            sections.append("Commands:\n" + lines.joined(separator: "\n"))
+            if topics.isEmpty { sections.append("Commands:\n" + list(commands, width: width)) }
             sections.append("Run '\(path) COMMAND --help' for more information on a command.")
         }
         return sections.joined(separator: "\n\n") + "\n"
+    }
+
+    /// Some of the subcommands. The summaries of all lists begin in the same column.
+    private func list(_ listed: [Command], width: Int) -> String {
+        let indent = (commands.map(\.name.count).max() ?? 0) + 5
+        return listed.map { Wrap.hanging("  " + $0.name, $0.summary, indent: indent, width: width) }
+            .joined(separator: "\n")
     }
 
     private static func table(_ flags: [Flag], width: Int) -> String {

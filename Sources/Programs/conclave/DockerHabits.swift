@@ -7,9 +7,7 @@ import Text
 ///
 /// The advice for a harmless command never suggests a command that removes something.
 enum DockerHabits {
-    static let commands = [ps, LogsCommand.command, inspect, StatsCommand.command]
-
-    private static let ps: Verb = Verb(
+    static let ps: Verb = Verb(
         "ps", "List the tasks of all services",
         discussion:
             """
@@ -30,7 +28,7 @@ enum DockerHabits {
 
     private static let inspected: [ObjectKind] = [.service, .task, .secret, .config, .node, .network, .grant]
 
-    private static let inspect: Verb = Verb(
+    static let inspect: Verb = Verb(
         "inspect", "Show objects of any type in detail",
         discussion: """
             Show services, tasks, secrets, configs, nodes, networks or grants in detail.
@@ -75,8 +73,10 @@ enum DockerHabits {
 
     // MARK: - Advice for unsupported commands
 
-    static let program = table([
+    private static let rotation =
+        "use conclave secret rotate SECRET, or conclave secret update SECRET FILE for a value of your own"
 
+    static let program = table([
         (["logout"], "for a cluster, use conclave context rm NAME; for a registry, use docker logout"),
         (["create"], "programs run as services: conclave service create"),
         (["start"], "use conclave stack start STACK; for a new program, conclave service create"),
@@ -86,6 +86,12 @@ enum DockerHabits {
             "use docker or podman; nodes pull images by themselves"
         ),
         (["compose", "deploy", "up"], "use conclave stack deploy -c FILE NAME"),
+        (["down"], "use conclave stack rm STACK, which keeps volumes; conclave stack stop STACK only stops its tasks"),
+        (
+            ["rollback"],
+            "use conclave stack rollback STACK, conclave service rollback SERVICE or conclave secret rollback SECRET"
+        ),
+        (["rotate"], rotation + "; for the cluster's own keys, conclave swarm rotate-keys"),
         (["restart"], "use conclave service restart SERVICE, or conclave stack restart STACK"),
         (["stop", "kill"], "use conclave stack stop STACK, or conclave service scale SERVICE=0"),
         (["rm"], "name the type: conclave service rm, secret rm, config rm, network rm, stack rm or node rm"),
@@ -134,7 +140,15 @@ enum DockerHabits {
         (["set"], "use conclave secret update SECRET FILE"),
     ])
 
+    static let stack = table([(["rotate"], rotation)])
+
+    static let cluster = table([
+        (["down"], "remove one host with conclave cluster up --remove HOST FILE, or run conclave swarm leave on it")
+    ])
+
     static let service = table([
+        (["down"], "use conclave service rm SERVICE; conclave service scale SERVICE=0 only stops its tasks"),
+        (["rotate"], rotation),
         (["stop"], "use conclave service scale SERVICE=0, or conclave stack stop STACK"),
         (["start"], "use conclave service scale SERVICE=1, or conclave stack start STACK"),
     ])

@@ -3,7 +3,7 @@ import CommandLine
 /// Every command of `conclave`.
 enum Tree {
     static let program: Verb = Verb(
-        "conclave", "Keeps secrets for the services of a cluster of Linux hosts",
+        "conclave", "Keeps secrets for the services of a cluster of Linux hosts", firstSteps: firstSteps,
         flags: [
             .text(
                 "host", "H", "string",
@@ -21,22 +21,57 @@ enum Tree {
             .boolean("stale", nil, "Read this manager's own copy of the state, which may be out of date"),
         ],
         refused: ["version": "use conclave version", "v": "use conclave version"],
-        commands: [
-            SwarmCommands.group, NodeCommands.group, SecretCommands.group, ConfigCommands.group,
-            ServiceCommands.group, GrantCommands.group, NetworkCommands.group, VolumeCommands.group,
-            StackCommands.group, TaskCommands.group,
-            AuthorityCommands.group, IssuerCommands.group, BackupCommands.group, ProblemCommands.group,
-            NotifyCommands.group,
-            UserCommands.group,
-            PermitCommands.group,
-            ContextCommands.group,
-            LoginCommand.command, ProxyCommand.command, ConsoleCommand.command,
-            ExecCommand.command, CopyCommand.command, PortForwardCommand.command,
-        ] + DockerHabits.commands + [
-            EventsCommand.command, StatusCommands.status, VersionCommand.command, CompletionCommand.command,
-            AuditCommands.command, ClusterCommands.group, DevCommand.command, RunCommand.command, DialCommand.command,
-            ImportCommands.group,
-        ], refusedCommands: DockerHabits.program)
+        topics: topics, refusedCommands: DockerHabits.program)
+
+    private static let firstSteps = [
+        Example("conclave swarm init", "Create a cluster on this host"),
+        Example(
+            "conclave stack secure -c compose.yml shop", "Move the passwords of a compose file into secrets, in a copy"),
+        Example("conclave stack deploy --wait -c compose.secure.yml shop", "Run that copy as the stack shop"),
+        Example("conclave status", "See whether all is well"),
+    ]
+
+    private static let topics: [Verb.Topic] = [
+        .init(
+            "run applications",
+            [
+                StackCommands.group, ServiceCommands.group, NetworkCommands.group, VolumeCommands.group,
+                ImportCommands.group,
+            ]),
+        .init(
+            "keep and rotate secrets",
+            [
+                SecretCommands.group, ConfigCommands.group, GrantCommands.group, AuthorityCommands.group,
+                IssuerCommands.group,
+            ]),
+        .init(
+            "watch the cluster",
+            [
+                StatusCommands.status, ProblemCommands.group, NotifyCommands.group, ConsoleCommand.command,
+                EventsCommand.command, AuditCommands.command,
+            ]),
+        .init(
+            "look into tasks",
+            [
+                DockerHabits.ps, LogsCommand.command, StatsCommand.command, DockerHabits.inspect, TaskCommands.group,
+                ExecCommand.command, CopyCommand.command, PortForwardCommand.command,
+            ]),
+        .init(
+            "set up hosts and backups",
+            [SwarmCommands.group, ClusterCommands.group, NodeCommands.group, BackupCommands.group]),
+        .init(
+            "work in a team",
+            [
+                UserCommands.group, PermitCommands.group, LoginCommand.command, ContextCommands.group,
+                ProxyCommand.command,
+            ]),
+        .init(
+            "use on your own machine",
+            [
+                DevCommand.command, RunCommand.command, CompletionCommand.command, VersionCommand.command,
+                DialCommand.command,
+            ]),
+    ]
 }
 
 /// Options that several commands share.

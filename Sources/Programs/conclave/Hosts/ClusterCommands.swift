@@ -6,7 +6,8 @@ import Provisioning
 /// `conclave cluster`.
 enum ClusterCommands {
     static let group: Verb = Verb(
-        "cluster", "Install, upgrade and change a cluster of many hosts over ssh", commands: [up])
+        "cluster", "Install, upgrade and change a cluster of many hosts over ssh", commands: [up],
+        refusedCommands: DockerHabits.cluster)
 
     private static let up: Verb = Verb(
         "up", "Set up a cluster on the hosts that a file lists",
@@ -20,6 +21,9 @@ enum ClusterCommands {
             mapping with "address" and "ssh", its ssh destination. The optional "ssh-config" is a configuration file \
             for ssh. The optional "unlock-key" turns autolock on, and is the file in which the unlock key is saved. \
             ssh must log in without prompting, as root or as a user with sudo.
+
+            Without "unlock-key", and on a terminal, the command finally asks whether to lock managers that are not \
+            locked yet. It then saves the key as unlock.key beside FILE.
 
             --upgrade installs the file's package on one host at a time, with the leader last, and stops at the first \
             host that does not become healthy. Tasks keep running.

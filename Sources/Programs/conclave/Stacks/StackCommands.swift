@@ -23,7 +23,7 @@ enum StackCommands {
             PasswordRetirement.command, services, StackSteering.stop, StackSteering.start, StackSteering.restart,
             AllowanceCommands.allow, AllowanceCommands.disallow,
             AllowanceCommands.list,
-        ])
+        ], refusedCommands: DockerHabits.stack)
 
     static let ignore = Flag.boolean(
         "ignore-unsupported", nil, "Skip compose keys that Conclave does not support, instead of failing")
