@@ -65,6 +65,30 @@ struct ClusterUpTests {
         #expect(try !hosts.must(1, "conclave service ps web").contains("Failed"))
     }
 
+    @Test func `on a terminal, it asks whether to lock the managers, and overwrites no other key`() throws {
+        let hosts = try BootedHosts(1)
+        defer { hosts.tearDown() }
+        let file = "{package: \(Packages.name(revision: 1)), ssh-config: ssh_config, managers: {m1: 10.0.0.11}}"
+        try hosts.must(0, "cat >hosts.yaml; echo other >unlock.key", input: file)
+        func answer(_ keys: String) throws -> String { try hosts.must(0, "script -qec '\(up)' /dev/null", input: keys) }
+        func isLocking() throws -> Bool {
+            try hosts.must(1, "conclave status --format '{{.Keys.Autolock}}'") == "true\n"
+        }
+        let question = "Lock the managers, and save the key in unlock-2.key? [y/N]"
+
+        let declined = try answer("\n")
+        #expect(declined.contains(question) && declined.contains("--autolock=true"), "\(declined)")
+        #expect(try !hosts.must(0, up, input: "y\n").contains("[y/N]"))
+        #expect(try !isLocking())
+
+        let accepted = try answer("y\n")
+        #expect(accepted.contains("The managers are locked") && !accepted.contains("CNCLK"), "\(accepted)")
+        #expect(try isLocking())
+        #expect(try hosts.must(0, "cat unlock-2.key") == hosts.must(1, "conclave swarm unlock-key -q"))
+        #expect(try hosts.must(0, "stat -c %a unlock-2.key; cat unlock.key") == "600\nother\n")
+        #expect(try !answer("n\n").contains("[y/N]"))
+    }
+
     /// Each host writes through its own daemon, and the first also through the list of the others.
     private func upgradeUnderLoad(_ hosts: BootedHosts) throws {
         let writers = try [(1, ""), (2, ""), (3, ""), (1, "--host ssh://10.0.0.12,ssh://10.0.0.13")].enumerated().map {

@@ -13,7 +13,8 @@ import Text
 final class Provisioner {
     private typealias Host = HostsFile.Host
 
-    private let file: HostsFile
+    /// Gets a path for the unlock key if the user agrees to lock the managers.
+    private var file: HostsFile
     private let path: String
     private let session: Session
     private let shell: RemoteShell
@@ -119,8 +120,8 @@ final class Provisioner {
         do throws(Failure) {
             while true {
                 let states = try observeHosts(file.hosts.filter(goal.needsState))
-                let isKeyUnsaved = file.unlockKey.flatMap { try? LinuxFiles().status($0) }?.size == 0
-                let plan = Plan(file, states, hasUnlockKey: unlockKeyPath != nil, isKeyUnsaved: isKeyUnsaved)
+                if goal == .up { offerLocking(states) }
+                let plan = plan(for: file, states)
                 let action = plan.nextAction(to: goal)
                 repeats = action == last ? repeats + 1 : 0
                 last = action
@@ -147,6 +148,21 @@ final class Provisioner {
         } catch {
             throw advising(error)
         }
+    }
+
+    private func plan(for file: HostsFile, _ states: [Host: HostState]) -> Plan {
+        let isKeyUnsaved = file.unlockKey.flatMap { try? LinuxFiles().status($0) }?.size == 0
+        return Plan(file, states, hasUnlockKey: unlockKeyPath != nil, isKeyUnsaved: isKeyUnsaved)
+    }
+
+    /// Asks at the moment at which a file with `unlock-key` would have the managers locked, and goes on as with that file.
+    private func offerLocking(_ states: [Host: HostState]) {
+        guard file.unlockKey == nil, session.canAsk else { return }
+        let offer = LockingOffer(besideHostsFile: path)
+        var locking = file
+        locking.unlockKey = offer.keyPath
+        guard case .lock = plan(for: locking, states).nextAction(to: .up), offer.isAccepted(session) else { return }
+        file = locking
     }
 
     private func observeHosts(_ hosts: [Host]) throws(Failure) -> [Host: HostState] {

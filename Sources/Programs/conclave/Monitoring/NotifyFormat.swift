@@ -30,7 +30,7 @@ enum NotifyFormat {
 
     /// Scripts of earlier releases name no format, so without a terminal the guess stays.
     private static func ask(_ session: Session) throws(Failure) -> Format? {
-        guard Output.isTerminal(STDIN_FILENO), Output.isTerminal(STDERR_FILENO) else {
+        guard session.canAsk else {
             session.printNote(
                 "note: the URL does not show its format, so messages are sent as plain text, for ntfy; "
                     + "--format chooses among \(names)")

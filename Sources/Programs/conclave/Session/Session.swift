@@ -198,9 +198,11 @@ extension Operation {
 extension Session {
     /// Asks a question whose answer is no by default; `nil`: there is no terminal to ask on.
     func ask(_ question: String) -> Bool? {
-        guard Output.isTerminal(STDIN_FILENO), Output.isTerminal(STDERR_FILENO) else { return nil }
-        return askWithoutTerminal(question)
+        canAsk ? askWithoutTerminal(question) : nil
     }
+
+    /// Whether a person can see a question, and answer it.
+    var canAsk: Bool { Output.isTerminal(STDIN_FILENO) && Output.isTerminal(STDERR_FILENO) }
 
     /// The same where the answer may come from a pipe, as Docker's `prune` takes it.
     func askWithoutTerminal(_ question: String) -> Bool {
