@@ -113,6 +113,42 @@ struct FirstHourTests {
         #expect(try eventually { try hosts.must(1, "conclave exec web.1 cat /run/secrets/db-password") == "piped\n" })
     }
 
+    @Test func `on a terminal, status leads with the verdict and rows are wrapped; a pipe gets whole lines`() throws {
+        let hosts = try cluster()
+        defer { hosts.tearDown() }
+        func screen(_ words: String, columns: Int = 80) throws -> [String] {
+            let lines = try hosts.must(1, "script -qec 'stty cols \(columns) rows 24; conclave \(words)' /dev/null")
+                .split(whereSeparator: \.isNewline).map(String.init)
+            #expect(lines.allSatisfy { $0.count <= columns }, "\(lines)")
+            return lines
+        }
+        func unwrapped(_ lines: [String]) -> String {
+            lines.flatMap { $0.split(separator: " ") }.joined(separator: " ")
+        }
+        #expect(try screen("status").first == "Healthy: the cluster has no problems.")
+
+        try hosts.must(1, "echo x | conclave secret create --expires 1h a-certificate-that-expires-within-the-hour")
+        try hosts.waitFor(1, "! conclave status --check")
+        let parts = try hosts.must(1, "conclave problem ls --format '{{.Code}}\\n{{.Message}}\\n{{.Advice}}'")
+            .split(separator: "\n")
+        try #require(parts.count == 3, "\(parts)")
+        for columns in [60, 80] {
+            let status = try screen("status", columns: columns)
+            #expect(status[0].hasPrefix("Needs attention: the cluster has 1 "), "\(status)")
+            #expect(status[1].contains(parts[0]), "\(status)")
+            #expect(unwrapped(status).contains("\(parts[1]) try: \(parts[2]) Node: host1"), "\(status)")
+            let list = try screen("problem ls", columns: columns)
+            #expect(list[1].hasPrefix(parts[0]), "\(list)")
+            #expect(unwrapped(list).hasSuffix("MESSAGE: \(parts[1]) TRY: \(parts[2])"), "\(list)")
+        }
+        let checklist = unwrapped(try screen("status --production"))
+        #expect(checklist.contains("\(parts[2]) Managers: MISSING") && !checklist.contains("Log:"), "\(checklist)")
+
+        let piped = try hosts.must(1, "script -qec 'stty cols 60 rows 24; conclave status | cat' /dev/null")
+        #expect(piped.hasPrefix("Node:") && piped.contains("\(parts[1]): \(parts[2])"), "\(piped)")
+        #expect(try hosts.run(1, "conclave problem ls").lines.count == 2)
+    }
+
     @Test func `progress shows why a task ended, and a narrow table shows the whole error`() throws {
         let hosts = try cluster()
         defer { hosts.tearDown() }

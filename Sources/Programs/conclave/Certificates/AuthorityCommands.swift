@@ -116,7 +116,8 @@ enum AuthorityCommands {
             ("Expires", shown.expires.wholeSecondsText), ("Certificates", "\(shown.certificates)"),
             ("Root", shown.progressText),
         ]
-        session.print(Showing.block(lines + shown.reasons.map { ("Waiting for", $0.printable) }).trimmingLineEnd)
+        let reasons = shown.reasons.map { ("Waiting for", $0.printable) }
+        session.print(Showing.block(lines + reasons, width: Output.columns).trimmingLineEnd)
         return 0
     }
 

@@ -118,7 +118,7 @@ enum NotifyCommands {
         "ls", aliases: ["list"], "List what is sent, without the URLs", flags: [Flags.listFormat]
     ) { session throws(Failure) in
         var listing = Listing([
-            .init("Kind", "KIND"), .init("Via", "VIA"), .init("Updated", "UPDATED"), .init("State", "STATE"),
+            .init("Kind", "KIND"), .init("Via", "VIA"), .init("Updated", "UPDATED"), .init("State", "STATE", .below),
         ])
         let status = try administratorsStatus(session)
         for (kind, name) in zip(["messages", "heartbeats"], NotifyContract.secrets) {

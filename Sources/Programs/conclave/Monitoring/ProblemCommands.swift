@@ -25,7 +25,7 @@ enum ProblemCommands {
             """,
         flags: [
             .boolean("accepted", nil, "List the accepted problems, including those that are not occurring now"),
-            Flags.listFormat,
+            Flags.listFormat, Flags.full,
         ]
     ) { session throws(Failure) in
         let (status, note) = try StatusCommands.fetchStatus(session)
@@ -117,17 +117,28 @@ enum ProblemCommands {
 // MARK: - Showing
 
 extension ProblemCommands {
+    /// Codes are never truncated, so that they can be typed into `problem accept`.
+    private static let codeColumn = Listing.Column("Code", "CODE", .cut(.max))
+
     /// Two lines for each problem: its warning, and then its code, severity and age.
     static func lines(of status: ClusterStatus, _ session: Session) -> [(String, String)] {
         let lines = status.problems.flatMap { problem -> [(String, String)] in
-            let urgency = problem.severity == .critical ? "Critical" : "Warning"
-            let label = problem.accepted ? "Accepted" : problem.knownCode == .safeMode ? "Safe mode" : urgency
-            let age = problem.since == .zero ? "" : ", began \(session.ago(problem.since).lowercased())"
-            return [(label, problem.warning), ("", "\(problem.code), \(problem.severity.word)\(age)")]
+            let facts = "\(problem.code), \(problem.severity.word)\(age(of: problem, session))"
+            return [(label(of: problem), problem.warning), ("", facts)]
         }
         return lines
             + (status.omittedProblems == 0
                 ? [] : [("Warning", "\(status.omittedProblems) more problems of these codes")])
+    }
+
+    static func label(of problem: Problem) -> String {
+        let urgency = problem.severity == .critical ? "Critical" : "Warning"
+        return problem.accepted ? "Accepted" : problem.knownCode == .safeMode ? "Safe mode" : urgency
+    }
+
+    /// `, began 2 hours ago`; empty if that is not known.
+    static func age(of problem: Problem, _ session: Session) -> String {
+        problem.since == .zero ? "" : ", began \(session.ago(problem.since).lowercased())"
     }
 
     /// Notes that an older leader reports fewer problems, so that a short list is not mistaken for a healthy cluster.
@@ -140,8 +151,8 @@ extension ProblemCommands {
 
     private static func showProblems(of status: ClusterStatus, _ session: Session) throws(Failure) {
         var listing = Listing([
-            .init("Code", "CODE"), .init("Severity", "SEVERITY"), .init("Object", "OBJECT"), .init("Since", "SINCE"),
-            .init("State", "STATE"), .init("Message", "MESSAGE"), .init("Advice", "TRY"),
+            codeColumn, .init("Severity", "SEVERITY"), .name("Object", "OBJECT"), .init("Since", "SINCE", .dispensable),
+            .init("State", "STATE"), .init("Message", "MESSAGE", .below), .init("Advice", "TRY", .below),
         ])
         for problem in status.problems {
             listing.append(
@@ -161,8 +172,8 @@ extension ProblemCommands {
 
     private static func showAcceptances(of status: ClusterStatus, _ session: Session) throws(Failure) {
         var listing = Listing([
-            .init("Code", "CODE"), .init("Object", "OBJECT"), .init("Accepted", "ACCEPTED"), .init("State", "STATE"),
-            .init("Note", "NOTE"),
+            codeColumn, .name("Object", "OBJECT"), .init("Accepted", "ACCEPTED"), .init("State", "STATE"),
+            .init("Note", "NOTE", .below),
         ])
         for accepted in status.acceptances {
             let isPresent = status.problems.contains { accepted.covers($0.code, $0.object) }

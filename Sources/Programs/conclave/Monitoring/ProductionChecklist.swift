@@ -158,12 +158,13 @@ struct ProductionChecklist {
         return services.filter { !ids.contains($0.id) }.map(\.name).sorted()
     }
 
-    var text: String {
+    /// - Parameter width: as for `Showing.block`.
+    func text(width: Int? = nil) -> String {
         let lines = items.flatMap { item -> [(String, String)] in
             let label = item.name.prefix(1).uppercased() + item.name.dropFirst()
             return item.lack.map { [(label, "MISSING: \($0)"), ("", "try: \(item.advice)")] } ?? [(label, "ok")]
         }
-        return Showing.block(lines)
+        return Showing.block(lines, width: width)
     }
 
     var json: JSON {

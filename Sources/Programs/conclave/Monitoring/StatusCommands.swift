@@ -14,6 +14,9 @@ enum StatusCommands {
             lags behind the leader, any problems, and when this node's certificate expires. If there is no leader, the \
             command shows where each manager was last seen and what it needs.
 
+            On a terminal, the verdict and the problems come first, long lines are wrapped, and --production shows its \
+            list instead of the details. In a pipe, each fact is one line.
+
             The exit code is 6 if this manager has no leader (except with --local), and 7 if it is locked. Otherwise, \
             with --check, it is 12 if there is a problem that has not been accepted. What --production finds is advice, \
             and does not change the exit code.
@@ -37,11 +40,15 @@ enum StatusCommands {
             } else {
                 try session.showObjects([object], format)
             }
+        } else if let width = Output.columns {
+            let verdict = StatusVerdict(status: answer, isIncomplete: note != nil).text(width: width, session)
+            session.printText(verdict + "\n" + (checklist?.text(width: width) ?? text(answer, session, width: width)))
         } else {
-            session.printText(text(answer, session) + (checklist.map { "\n" + $0.text } ?? ""))
+            session.printText(text(answer, session) + (checklist.map { "\n" + $0.text() } ?? ""))
         }
         if let note { session.reportFailure(note) }
-        if session.parsed.has("check") { ProblemCommands.noteEarlierLeader(of: answer, session) }
+        let hasVerdict = Output.columns != nil && !session.parsed.isGiven("format")
+        if hasVerdict || session.parsed.has("check") { ProblemCommands.noteEarlierLeader(of: answer, session) }
         let hasProblem = session.parsed.has("check") && answer.problems.contains { !$0.accepted }
         return note?.code.exitCode ?? (hasProblem ? ProblemCommands.problemFound : 0)
     }
@@ -86,21 +93,23 @@ enum StatusCommands {
         return parts.joined(separator: ", ")
     }
 
-    static func text(_ status: ClusterStatus, _ session: Session) -> String {
+    /// - Parameter width: of the terminal, on which `StatusVerdict` has shown the problems already; `nil`: a pipe.
+    static func text(_ status: ClusterStatus, _ session: Session, width: Int? = nil) -> String {
+        func block(_ lines: [(String, String)]) -> String { Showing.block(lines, width: width) }
         var head = [("Node", status.name + (status.nodeID == .none ? "" : " (\(status.nodeID.short))"))]
-        let warnings = ProblemCommands.lines(of: status, session)
+        let warnings = width == nil ? ProblemCommands.lines(of: status, session) : []
         if let user = status.asker {
             let permits = user.permits.map { $0.text(with: session) }.joined(separator: "; ")
             head.insert(("User", "\(user.name): \(permits.isEmpty ? "no permit" : permits)"), at: 0)
         }
-        guard status.limitingPermits == nil else { return Showing.block([head[0]] + usersLines(status) + warnings) }
+        guard status.limitingPermits == nil else { return block([head[0]] + usersLines(status) + warnings) }
         guard !status.locked else {
             if !status.state.isEmpty { head.append(("State", status.state)) }
-            return Showing.block(head + [("Lock", "locked")] + warnings + [("Version", status.version)])
+            return block(head + [("Lock", "locked")] + warnings + [("Version", status.version)])
         }
         guard status.role != .unspecified else {
             let state = status.state.isEmpty ? "not part of a swarm" : status.state
-            return Showing.block(
+            return block(
                 head + [("Cluster", "this node is \(state)")] + warnings + [("Version", status.version)])
         }
         head += [("Role", status.roleWord), ("Address", status.address)]
@@ -111,7 +120,7 @@ enum StatusCommands {
             head.append(("Certificate expires", certificateExpiryText(status, session)))
         }
         head.append(("Memory of secrets", status.memoryLocked ? "locked" : "not locked: it may be swapped"))
-        guard status.role == .manager, !status.has(.nodeRemoved) else { return Showing.block(head) }
+        guard status.role == .manager, !status.has(.nodeRemoved) else { return block(head) }
 
         let leader = status.members.first { $0.member == status.leader }
         head += [
@@ -144,7 +153,7 @@ enum StatusCommands {
         }
         head += diskProblems(status)
         // Only the leader has these counts: without a leader, a manager may not even have applied its own log.
-        guard let keys = status.keys else { return Showing.block(head) + leaderlessTable(status) }
+        guard let keys = status.keys else { return block(head) + leaderlessTable(status, width: width) }
         let isOutdated = status.problems.contains { $0.fault == Problem.backupOutdated.fault }
         head += [
             ("Nodes", "\(status.nodesReady) of \(status.nodes) ready"),
@@ -161,7 +170,8 @@ enum StatusCommands {
                 member.reachable || member.leader ? "\(status.lag(of: member))" : "", member.version,
             ])
         }
-        return Showing.block(head) + "\n" + table.text
+        return block(head) + "\n"
+            + Showing.table(table, [.whole, .name, .address, .below, .whole, .whole], width: width)
     }
 
     /// A manager of an earlier release does not report what unlocks it.
@@ -183,14 +193,14 @@ enum StatusCommands {
     }
 
     /// The members as this manager last saw them; empty if it has a leader.
-    private static func leaderlessTable(_ status: ClusterStatus) -> String {
+    private static func leaderlessTable(_ status: ClusterStatus, width: Int?) -> String {
         guard status.leader == .none, !status.members.isEmpty else { return "" }
         var table = Table(["NAME", "LAST SEEN AT", "STATUS", "NEEDS"])
         for member in status.members {
             let state = member.nodeID == status.nodeID ? "This node" : member.reachable ? "Reachable" : "Unreachable"
             table.append([member.name, member.address, state, member.need])
         }
-        return "\n" + table.text
+        return "\n" + Showing.table(table, [.name, .address, .whole, .below], width: width)
     }
 
     /// `4`, or `3; level 4 waits for m2, m3`.

@@ -50,7 +50,7 @@ enum NodeCommands {
                 .id, .name("Hostname", "HOSTNAME"), .init("Status", "STATUS"),
                 .init("Availability", "AVAILABILITY"), .init("ManagerStatus", "MANAGER STATUS"),
                 .init("EngineVersion", "ENGINE VERSION"), .init("Protection", "MEMORY"),
-            ] + (hasFaults ? [.init("Problems", "PROBLEMS")] : []))
+            ] + (hasFaults ? [.init("Problems", "PROBLEMS", .below)] : []))
         for shown in answer.nodes {
             let node = shown.node ?? Node()
             let isAsked = node.id == answer.asked

@@ -86,12 +86,20 @@ enum Showing {
     }
 
     /// One line per heading and text; the texts begin in the same column.
-    static func block(_ pairs: [(String, String)]) -> String {
+    ///
+    /// - Parameter width: longer texts are wrapped; `nil`: none is.
+    static func block(_ pairs: [(String, String)], width: Int? = nil) -> String {
         let widest = (pairs.map(\.0.count).max() ?? 0) + 2
         return pairs.map { head, text in
             // A line without a head continues the one before it.
-            head + (head.isEmpty ? " " : ":") + String(repeating: " ", count: widest - head.count) + text.printable
-                + "\n"
+            let label = head + (head.isEmpty ? " " : ":")
+            if let width { return Wrap.hanging(label, text.printable, indent: widest + 1, width: width) + "\n" }
+            return label + String(repeating: " ", count: widest - head.count) + text.printable + "\n"
         }.joined()
+    }
+
+    /// - Parameter width: the columns shrink to it as `fits` say; `nil`: every row is one whole line.
+    static func table(_ table: Table, _ fits: [Table.Fit], width: Int?) -> String {
+        width.map { table.text(fitting: $0, fits) } ?? table.text
     }
 }

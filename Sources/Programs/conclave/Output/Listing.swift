@@ -1,6 +1,5 @@
 import CommandLine
 import DockerJSON
-import Glibc
 import Model
 import Text
 import Wire
@@ -20,9 +19,8 @@ struct Listing {
             self.fit = fit
         }
 
-        /// Names are truncated last, and in the middle, because people type them into other commands.
         static func name(_ field: String = "Name", _ heading: String = "NAME") -> Column {
-            Column(field, heading, .keepingEnd(16))
+            Column(field, heading, .name)
         }
 
         /// Short IDs are never truncated, so that they can be typed into other commands.
@@ -62,9 +60,7 @@ struct Listing {
             for (row, special) in zip(rows, cells) {
                 table.append(columns.map { special[$0.field] ?? Self.cell(row[$0.field]) })
             }
-            let terminal = session.parsed.has("no-trunc") ? nil : Output.terminal(STDOUT_FILENO)
-            session.printText(
-                terminal.map { table.text(fitting: $0.columns, columns.map(\.fit)) } ?? table.text)
+            session.printTable(table, columns.map(\.fit))
         } else if format == "json" {
             for row in rows { session.print(JSON.object(row).text) }
         } else {
@@ -132,6 +128,11 @@ extension String {
 }
 
 extension Session {
+    /// Prints a table, which on a terminal is fitted to the width unless `--no-trunc` is given.
+    func printTable(_ table: Table, _ fits: [Table.Fit]) {
+        printText(Showing.table(table, fits, width: parsed.has("no-trunc") ? nil : Output.columns))
+    }
+
     /// The filters of `--filter key=value`: any value of one key may match, but all labels must match.
     func filters() throws(Failure) -> [Filter] {
         var filters: [Filter] = []
@@ -189,8 +190,12 @@ extension Session {
 }
 
 extension Table.Fit {
+    /// Names are truncated last, and in the middle, because people type them into other commands.
+    static let name = Table.Fit.keepingEnd(16)
     /// For states, none of which is longer: a state that is cut can be mistaken for another.
     static let whole = Table.Fit.cut(16)
+    /// For an IPv4 address with its port.
+    static let address = Table.Fit.cut(21)
     /// For dates and times, which are useless when truncated.
     static let date = Table.Fit.cut(20)
 }

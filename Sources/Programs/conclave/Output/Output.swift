@@ -45,6 +45,9 @@ enum Output {
     /// The width for prose: the terminal's, clamped to a readable range; 80 without a terminal.
     static var width: Int { min(max(terminal(STDOUT_FILENO)?.columns ?? 80, 60), 120) }
 
+    /// The width that rows must fit; `nil`: standard output is not a terminal, so scripts may read it line by line.
+    static var columns: Int? { terminal(STDOUT_FILENO)?.columns }
+
     /// The terminal's current size; `nil`: the descriptor is not a terminal.
     static func terminal(_ descriptor: Int32) -> Terminal? {
         guard isTerminal(descriptor) else { return nil }

@@ -46,7 +46,7 @@ enum CompromisedCommand {
         if exposed.secrets.isEmpty {
             session.printNote("Node \(reference) never held a secret")
         } else {
-            session.printText(replacement.table.text)
+            replacement.showActions()
         }
         let left = replacement.left + replacement.warnOfPins(to: exposed.secrets)
         adviseNextCommands(for: node, then: replacement.nextCommand, session)

@@ -135,6 +135,6 @@ enum RolloutCommands {
                     (heading, "\(text("Task", in: one)) on \(text("Node", in: one)): \(text("Reason", in: one))"))
             }
         }
-        return Showing.block(lines.filter { !$0.1.isEmpty })
+        return Showing.block(lines.filter { !$0.1.isEmpty }, width: Output.columns)
     }
 }

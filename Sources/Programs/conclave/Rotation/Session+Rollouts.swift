@@ -62,7 +62,10 @@ extension Session {
                 task.batch == 0 ? "-" : "\(task.batch)", task.service, task.task, task.node, task.action.printable,
             ])
         }
-        if !preview.tasks.isEmpty { printText("\n" + table.text) }
+        if !preview.tasks.isEmpty {
+            print("")
+            printTable(table, [.whole, .name, .name, .name, .below])
+        }
         let unlisted = preview.taskCount - min(preview.taskCount, UInt64(preview.tasks.count))
         if unlisted > 0 { print("and \(unlisted) more tasks") }
         printNote("Nothing was changed (--dry-run)")

@@ -19,7 +19,7 @@ struct ValueReplacement {
     private var staged: [String] = []
     /// Whether `--generate` replaces a value that a user gave, of which nothing says what it is for.
     private var hasStagedGivenValue = false
-    private(set) var table = Table(["SECRET", "ACTION"])
+    private var table = Table(["SECRET", "ACTION"])
     /// The number of secrets that the user must replace.
     private(set) var left = 0
 
@@ -32,6 +32,9 @@ struct ValueReplacement {
         change.rollout?.stage = true
         change.note = note.prefix(bytes: StoreLimits.noteBytes)
     }
+
+    /// Prints what was done with each secret.
+    func showActions() { session.printTable(table, [.name, .below]) }
 
     /// The command that rolls the staged values out.
     var nextCommand: String? {

@@ -62,7 +62,7 @@ struct VersionCommands: Sendable {
                     .init("Author", "BY"), .init("Expires", "EXPIRES", .date),
                 ]
                     + (!found.object.hasCredential(found.object.completed) ? [] : [.init("Credential", "CREDENTIAL")])
-                    + [.init("Note", "NOTE")]
+                    + [.init("Note", "NOTE", .below)]
                     + (found.object.versions.contains(where: \.exposed) ? [.init("Exposed", "EXPOSED", .whole)] : []))
             for version in found.object.versions.reversed() {
                 var row = found.object.dockerMembers(of: version, current: found.current, found.rollout)

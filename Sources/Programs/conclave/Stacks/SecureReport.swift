@@ -30,7 +30,7 @@ struct SecureReport {
             session.printNote(
                 "No credential of stack \(stack.printable) was moved; --also NAME names one that was not found")
         } else {
-            session.printText(table.text)
+            session.printTable(table, [.below, .below, .name, .below])
         }
         for (index, credential) in secured.moved.enumerated() {
             guard let twin = secured.moved[..<index].first(where: credential.hasValue) else { continue }

@@ -57,7 +57,7 @@ enum OffboardCommand {
             }
         }
         let code = replacement.stageValues(of: unstaged)
-        if !values.isEmpty { session.printText(replacement.table.text) }
+        if !values.isEmpty { replacement.showActions() }
         let left = replacement.left + replacement.warnOfPins(to: secrets) + Int(clamping: list.omitted)
         if list.omitted > 0 {
             session.printWarning("\(list.omitted) more are not listed; repeat the command afterwards")
@@ -104,7 +104,7 @@ enum OffboardCommand {
                 each.kind, each.name.printable, (each.detail.isEmpty ? action : "\(each.detail); \(action)").printable,
             ])
         }
-        session.printText(table.text)
+        session.printTable(table, [.whole, .name, .below])
     }
 
     private static func settleChanges(_ changes: [Leftover], of name: String, _ session: Session) throws(Failure) {

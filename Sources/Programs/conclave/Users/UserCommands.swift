@@ -114,7 +114,7 @@ enum UserCommands {
         flags: [Flags.filter(["name": [.users]]), Flags.listFormat, Flags.full, Flags.quiet]
     ) { session throws(Failure) in
         var listing = Listing([
-            .name(), .init("Permits", "PERMITS", .cut(24)), .init("Login", "LOGS IN BY"),
+            .name(), .init("Permits", "PERMITS", .below), .init("Login", "LOGS IN BY"),
             .init("State", "STATE", .whole),
         ])
         for shown in try listUsers(try session.filteredListRequest(), session) {
