@@ -127,7 +127,8 @@ struct FirstHourTests {
         }
         #expect(try screen("status").first == "Healthy: the cluster has no problems.")
 
-        try hosts.must(1, "echo x | conclave secret create --expires 1h a-certificate-that-expires-within-the-hour")
+        try hosts.must(
+            1, "echo x | conclave secret create --expires 2020-01-01 a-certificate-that-has-expired-long-ago")
         try hosts.waitFor(1, "! conclave status --check")
         let parts = try hosts.must(1, "conclave problem ls --format '{{.Code}}\\n{{.Message}}\\n{{.Advice}}'")
             .split(separator: "\n")
