@@ -261,6 +261,35 @@ final class WebTests {
         try waitShown("No connection")
     }
 
+    @Test func `problems and services come first, and two stacks fit on one screen`() throws {
+        try cluster.start("m2", ["--monitor-socket", monitor])
+        try cluster.form(managers: ["m2"])
+        for stack in ["blog", "shop"] {
+            let label = "--label conclave.stack.namespace=\(stack)"
+            let secrets = ["db", "key"].map { "secret create --generate password \(label) \(stack)_\($0)" }
+            let services = ["api", "cache", "db", "web"].map {
+                "service create -d --name \(stack)_\($0) \(label) --secret \(stack)_db --process -- sleep 1000"
+            }
+            for line in secrets + services { try cluster.must("m2", arguments: line.components(separatedBy: " ")) }
+        }
+        try cluster.must("m2", "secret", "update", "--expires", "1s", "shop_db")
+        try startWeb()
+        let browser = try Browser(in: cluster.base.path)
+        defer { browser.close() }
+        try browser.resize(width: 1400, height: 900)
+        try browser.call("Page.navigate", ["url": "http://\(port)/#token=\(token)"])
+        try cluster.waitUntil("the page shows the problem and the tasks") {
+            try ["value-expired", "8/8"].allSatisfy(browser.evaluate("document.body.innerText").contains)
+        }
+        let parts = "[...document.querySelectorAll('main :is(.problem, h2)')]"
+        let order = "[...new Set(\(parts).map((each) => each.matches('h2') ? each.innerText : 'Problem'))]"
+        #expect(try browser.evaluate(order) == "Problem,Services,Stacks,Secrets and configs,Nodes")
+        #expect(try browser.evaluate("document.querySelectorAll('tbody tr').length") == "\(8 + 2 + 4 + 1)")
+        let height = try #require(Int(try browser.evaluate("document.documentElement.scrollHeight")))
+        #expect(height == 900)
+        try browser.photograph("page-stacks")
+    }
+
     /// With `CONCLAVE_ACCEPT` set, the picture replaces the one in the manual.
     @Test func `a shop in the middle of a rotation gives the picture for the README`() throws {
         let monitor = cluster.folder("host1").path + "/monitor.sock"

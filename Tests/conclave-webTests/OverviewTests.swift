@@ -40,6 +40,12 @@ final class OverviewTests {
         ]
     }
 
+    @Test func `services lead the first page, and tasks and events have only their tabs`() {
+        let tables: [JSON] = overview.json()["tables"]?.array ?? []
+        #expect(tables.map { $0["title"] } == ["Services", "Secrets and configs", "Nodes", "Tasks", "Last events"])
+        #expect(tables.map { $0["area"]?.string } == ["lead", "below", "below", nil, nil])
+    }
+
     /// The rows of one table, without their empty cells.
     private func rows(_ table: String, _ arguments: [String: String] = [:], of overview: Overview? = nil) -> [String] {
         let json = (overview ?? self.overview).json(for: PageQuery { $0 == "table" ? table : arguments[$0] })

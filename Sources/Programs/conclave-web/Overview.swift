@@ -60,9 +60,12 @@ struct Overview {
         serviceProblems = Dictionary(grouping: sample.problems) { $0.object?.id ?? "" }
         problems = findProblems()
         if sample.own?.role == .manager, sample.state != .locked {
-            clusterView = View(tables: [sourceTable, serviceTable, nodeTable, taskTable, eventTable])
-            if !sample.grants.isEmpty { clusterView.tables.insert(grantTable, at: 2) }
-            if let stackTable { clusterView.tables.insert(stackTable, at: 0) }
+            let tables = [
+                serviceTable.shown(in: .lead), stackTable?.shown(in: .side), sourceTable.shown(in: .below),
+                sample.grants.isEmpty ? nil : grantTable.shown(in: .below), nodeTable.shown(in: .below), taskTable,
+                eventTable,
+            ]
+            clusterView = View(tables: tables.compactMap { $0 })
         }
     }
 

@@ -3,7 +3,13 @@ import Text
 
 /// A table of the page with all its rows; a reader gets only those that a query selects.
 struct PageTable {
+    /// Where the first page has a table. A table without an area has only its own tab.
+    enum Area: String {
+        case lead, side, below
+    }
+
     let title: String
+    private var area: Area?
     private let headings: [String]
     /// Shown in place of a table without rows.
     private let empty: String
@@ -20,6 +26,12 @@ struct PageTable {
         self.rows = rows.map { row in (row, row.map(\.text).joined(separator: " ").lowercased()) }
     }
 
+    func shown(in area: Area) -> PageTable {
+        var table = self
+        table.area = area
+        return table
+    }
+
     /// If the rows don't fit on one page, those that need attention come first.
     func json(for query: PageQuery) -> JSON {
         // `String.contains` compares by characters, which is too slow for thousands of rows at each key press.
@@ -34,7 +46,7 @@ struct PageTable {
         return [
             "title": .string(title), "headings": .array(headings.map(JSON.string)), "empty": .string(empty),
             "rows": .array(shown.map { .array($0.map(\.json)) }), "skipped": JSON(skipped),
-            "more": JSON(found.count - skipped - shown.count),
+            "more": JSON(found.count - skipped - shown.count), "area": area.map { .string($0.rawValue) } ?? .null,
         ]
     }
 }

@@ -6,7 +6,7 @@ const [main, nav, node, verdict, login, token, bar, filter] =
   ["main", "nav", "#node", "#verdict", "#login", "#token", "#bar", "#filter"].map((name) => document.querySelector(name));
 const [dialog, question, replicas, confirmButton, cancelButton, outcome] =
   ["dialog", "#question", "#replicas", "#confirm", "#cancel", "#outcome"].map((name) => document.querySelector(name));
-const limits = { problems: 5, rowsAmongTables: 10, rowsAlone: 100, unbrokenCharacters: 18, tablePixels: 960 };
+const limits = { problems: 5, rowsAmongTables: 15, rowsAlone: 100, unbrokenCharacters: 18, tablePixels: 960 };
 const authorization = () => (sessionStorage.token ? { Authorization: `Bearer ${encodeURI(sessionStorage.token)}` } : {});
 
 const currentView = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
@@ -85,8 +85,8 @@ function logView(lines, view) {
 function problem({ tone, text, advice, link, code, since, accepted }) {
   const details = [accepted && "accepted", code, since && `since ${since}`].filter(Boolean).join(", ");
   const sentence = element("div", "", ...words(text), link && " ", link && linked("Open", link));
-  return element("div", `card problem ${tone}`, sentence, advice && element("code", "", ...words(advice)),
-    details && element("small", "", details));
+  return element("div", `card problem notice ${tone}`, sentence, details && element("small", "", details),
+    advice && element("code", "", ...words(advice)));
 }
 
 function tab(table, view) {
@@ -109,6 +109,19 @@ function update(parent, children) {
 
 function tile({ label, value, note }) {
   return element("div", "card", label, element("b", "", value), element("span", "faint", note));
+}
+
+// The first page: what is wrong, then what runs. Tables without an area are only in their tabs.
+function home({ problems, moreProblems, summary, tables }, view) {
+  const count = problems.length + moreProblems;
+  const area = (name) => tables.filter((table) => table.area === name).map((table) => section(table, view));
+  return [
+    element("div", "", ...problems.slice(0, limits.problems).map(problem),
+      count > limits.problems && linked(`Show all ${count} problems`, { table: "Problems" })),
+    element("div", "columns", ...area("lead"),
+      element("div", "", ...area("side"), element("div", "tiles", ...summary.map(tile)))),
+    ...area("below"),
+  ];
 }
 
 function announce(text, tone) {
@@ -135,12 +148,9 @@ function show(overview, view, logs) {
   node.textContent = [overview.node, standing, overview.version].filter(Boolean).join(" · ");
   const isHome = !view.kind && !view.table && !view.filter;
   const tables = logs ? [] : overview.tables.filter((table) => !view.filter || table.rows.length);
-  const parts = [
+  const parts = isHome ? home(overview, view) : [
     view.kind && subject(view, overview),
     logs && logView(logs, view),
-    isHome && element("div", "", ...problems.slice(0, limits.problems).map(problem),
-      count > limits.problems && linked(`Show all ${count} problems`, { table: "Problems" })),
-    isHome && element("div", "tiles", ...overview.summary.map(tile)),
     ...tables.map((table) => section(table, view)),
     view.filter && !logs && !tables.length && element("p", "faint", "Nothing matches the filter."),
   ];
