@@ -85,7 +85,7 @@ import Wire
                     let rest = frame(.assignmentApplied, stream: 0, body: filled(60_000)).array
                     _ = try worker.receiveBytes(Bytes(part + rest), at: .zero)
                 }
-                #expect(throws: LinkError.tooLarge) {
+                #expect(throws: LinkError.exceeded(.messageParts(1024))) {
                     try worker.receiveBytes(frame(.register, stream: 0, flags: .more, body: filled(1)), at: .zero)
                 }
                 return worker

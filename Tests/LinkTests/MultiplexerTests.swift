@@ -194,6 +194,7 @@ private struct Pair {
     let refusals = try pair.back()
     #expect(refusals.map(\.type) == [.reply] && refusals[0].isLast)
     #expect(try Reply.decode(refusals[0].body).failure?.code == .unavailable)
+    #expect(try Reply.decode(refusals[0].body).failure?.why == "at most \(pair.acceptor.maxRequests) are allowed")
     pair.acceptor.queueMessage(.reply, stream: 1, flags: [.response, .end], filled(1))
     pair.dialler.queueMessage(.request, stream: pair.dialler.openStream(), flags: .end, filled(9))
     #expect(try pair.forth().map(\.body.count) == [9])
@@ -215,7 +216,7 @@ private struct Pair {
         #expect(
             try receiver.receiveBytes(frame(.register, stream: 0, length: limit, body: filled(limit)), at: .zero).count
                 == 1)
-        #expect(throws: LinkError.tooLarge) {
+        #expect(throws: LinkError.exceeded(.frameBytes(limit))) {
             try receiver.receiveBytes(frame(.register, stream: 0, length: limit + 1), at: .zero)
         }
     }
@@ -238,21 +239,21 @@ private struct Pair {
     var receiver = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
     let part = filled(Limits.frameBytes)
     for _ in 0..<2 { _ = try receiver.receiveBytes(frame(.raft, stream: 0, flags: .more, body: part), at: .zero) }
-    #expect(throws: LinkError.tooLarge) {
+    #expect(throws: LinkError.exceeded(.messageBytes(2 << 20))) {
         try receiver.receiveBytes(frame(.raft, stream: 0, body: filled(1)), at: .zero)
     }
     var many = Multiplexer(.acceptor, frameBytes: Limits.frameBytes, at: .zero)
     for stream in 0..<UInt32(Multiplexer.maxPartial) {
         _ = try many.receiveBytes(frame(.failure, stream: stream, flags: .more, body: filled(1)), at: .zero)
     }
-    #expect(throws: LinkError.tooLarge) {
+    #expect(throws: LinkError.exceeded(.unfinishedMessages(16))) {
         try many.receiveBytes(frame(.failure, stream: 99, flags: .more, body: filled(1)), at: .zero)
     }
     // A hostile worker's unfinished messages together hold no more memory than one message may.
     var worker = Multiplexer(.acceptor, frameBytes: Limits.workerFrameBytes, at: .zero)
     let small = filled(Limits.workerFrameBytes)
     var taken = 0
-    #expect(throws: LinkError.tooLarge) {
+    #expect(throws: LinkError.exceeded(.unfinishedBytes(2 << 20))) {
         while taken < 100 * small.count {
             let type: FrameType = taken.isMultiple(of: 2 * small.count) ? .register : .reportTasks
             _ = try worker.receiveBytes(frame(type, stream: 0, flags: .more, body: small), at: .zero)

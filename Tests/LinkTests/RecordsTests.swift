@@ -54,7 +54,7 @@ private func pair() throws -> Ends { try #require(try Opening().run()) }
 @Test func `an impossible record length is refused before its bytes arrive`() throws {
     for length: [UInt8] in [[0, 0], [0, 16], [0x40, 0x11], [0xff, 0xff]] {
         var ends = try pair()
-        #expect(throws: LinkError.tooLarge) { try ends.acceptor.open(Bytes(length)) }
+        #expect(throws: LinkError.exceeded(.recordBytes(16_384))) { try ends.acceptor.open(Bytes(length)) }
     }
 }
 

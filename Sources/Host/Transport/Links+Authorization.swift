@@ -10,14 +10,14 @@ import Wire
 // MARK: - Admitting peers
 
 extension Links {
-    private func parameters() -> LinkParameters {
+    private func parameters(maxFrame: Int) -> LinkParameters {
         LinkParameters {
             $0.version = 1
             $0.clusterID = identity.clusterID
             $0.nodeID = identity.nodeID
             $0.member = identity.member
             $0.incarnation = identity.incarnation
-            $0.maxFrame = UInt32(Limits.frameBytes)
+            $0.maxFrame = UInt32(maxFrame)
             $0.window = UInt32(Limits.initialCredit)
             $0.time = environment.time.wallClock
             $0.level = offeredLevel
@@ -52,7 +52,8 @@ extension Links {
             key = requestKey
         }
         let payload = ResponderPayload {
-            $0.parameters = parameters()
+            // The dialler has not shown its role yet, so it is told the limit that holds for every role.
+            $0.parameters = parameters(maxFrame: Limits.workerFrameBytes)
             $0.certificate = identity.certificate
             $0.issuer = identity.issuer
             $0.rootKey = identity.rootKey
@@ -74,7 +75,7 @@ extension Links {
             PeerAuthorizer(own: identity).authorizeResponder(
                 payload, key: key, expected: peer.node, events, at: environment.time.wallClock))
         return InitiatorPayload {
-            $0.parameters = parameters()
+            $0.parameters = parameters(maxFrame: Limits.frameBytes)
             $0.certificate = identity.certificate
             $0.issuer = identity.issuer
             $0.expected = peer.node

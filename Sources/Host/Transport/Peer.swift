@@ -54,6 +54,8 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     var inbox: [Bytes] = []
     /// How many more bytes the peer may send; `nil`: any number.
     private var inputAllowance: Int?
+    /// Closes the channel, with the reason, once the peer has sent more.
+    private var onExcess: (() -> Void)?
     private var isFlushing = false
     /// The queued bytes that may wait for another frame, and the timer that ends their wait.
     private var unhurried: (bytes: Int, timer: any Timer)?
@@ -193,7 +195,10 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     package func pauseReading() { connection.pause() }
     package func resumeReading() { if !isClosed { connection.resume() } }
     /// Bounds what a user with an unknown key may still send.
-    package func limitInput(to bytes: Int) { inputAllowance = bytes }
+    package func limitInput(to bytes: Int, onExcess: @escaping () -> Void) {
+        inputAllowance = bytes
+        self.onExcess = onExcess
+    }
     package override var isFull: Bool { multiplexer.isFull }
     package override var queuedBytes: Int { multiplexer.queuedBytes }
     package override var isBulk: Bool { hello?.wantsBulk == true }
@@ -255,7 +260,7 @@ extension Peer {
             return feedHandshake()
         }
         inputAllowance? -= bytes.count
-        guard inputAllowance ?? 0 >= 0 else { return closeChannel(.keyUnknown) }
+        if let onExcess, inputAllowance ?? 0 < 0 { return onExcess() }
         do throws(LinkError) {
             var plain = bytes
             if let opened = try records?.open(bytes) { plain = opened }
@@ -327,8 +332,9 @@ extension Peer {
         // An unauthenticated peer learns nothing; an admitted one may be notified that it broke the framing.
         if isOpen {
             switch error {
-            case .malformed, .tooLarge:
-                return closeChannel(Failure(.invalid, "an invalid frame was received"))
+            case .malformed(let what):
+                return closeChannel(Failure(.invalid, "an invalid frame was received", why: what))
+            case .exceeded(let limit): return closeChannel(Failure(.invalid, "\(limit)"))
             default: break
             }
         }

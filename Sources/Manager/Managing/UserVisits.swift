@@ -17,7 +17,8 @@ package final class UserVisits {
     private enum State {
         /// The frames that have come meanwhile.
         case confirming([FramedMessage])
-        case stranger(hasAsked: Bool, until: Moment)
+        /// `farewell` is what the stranger is told when its connection is closed.
+        case stranger(hasAsked: Bool, until: Moment, farewell: Failure)
         case known(Actor)
     }
 
@@ -57,8 +58,9 @@ package final class UserVisits {
             guard let self, let peer, case .confirming(let early)? = visits[peer.number]?.state else { return }
             guard result.failure == nil else { return peer.closeChannel(.leaderUnknown) }
             if !recognize(peer, key) {
-                visits[peer.number]?.state = .stranger(hasAsked: false, until: manager.now + Self.strangerLimit)
-                peer.limitInput(to: Self.strangerBytes)
+                let until = manager.now + Self.strangerLimit
+                visits[peer.number]?.state = .stranger(hasAsked: false, until: until, farewell: .keyUnknown)
+                peer.limitInput(to: Self.strangerBytes) { [weak self, unowned peer] in self?.strangerSentTooMuch(peer) }
             }
             for frame in early { frameReceived(frame, from: peer) }
             peer.resumeReading()
@@ -106,10 +108,15 @@ package final class UserVisits {
         switch visit.state {
         case .confirming(let early) where early.count < Self.mostEach:
             visits[peer.number]?.state = .confirming(early + [frame])
-        case .stranger(hasAsked: false, _):
-            visits[peer.number]?.state = .stranger(hasAsked: true, until: manager.now + Self.loginLimit)
+        case .stranger(hasAsked: false, _, _):
+            visits[peer.number]?.state = .stranger(
+                hasAsked: true, until: manager.now + Self.loginLimit, farewell: frame.isLogin ? .loginOnly : .keyUnknown
+            )
             visit.route(frame, peer)
-        case .confirming, .stranger:
+        case .stranger(hasAsked: true, _, let farewell):
+            frame.wipeSecret()
+            peer.closeChannel(farewell)
+        case .confirming:
             frame.wipeSecret()
             peer.closeChannel(.keyUnknown)
         case .known(let actor):
@@ -123,6 +130,12 @@ package final class UserVisits {
                 try: "again when one has ended")
             peer.failStream(failure, stream: frame.stream)
         }
+    }
+
+    private func strangerSentTooMuch(_ peer: Peer) {
+        guard case .stranger(_, _, var farewell)? = visits[peer.number]?.state else { return peer.closeChannel() }
+        farewell.why += "; such a connection may send at most \(Self.strangerBytes) bytes"
+        peer.closeChannel(farewell)
     }
 
     func endVisit(of channelEnd: ChannelEnd) {
@@ -151,7 +164,7 @@ package final class UserVisits {
         for visit in visits.keys.sorted().compactMap({ visits[$0] }) {
             switch visit.state {
             case .confirming: break
-            case .stranger(_, let until): if manager.now >= until { visit.peer.closeChannel(.keyUnknown) }
+            case .stranger(_, let until, let farewell): if manager.now >= until { visit.peer.closeChannel(farewell) }
             case .known(let actor):
                 let user = manager.store.user(of: actor, at: manager.wallClock)
                 let hasMoved = visit.service != nil && visit.service != user?.serviceID
@@ -166,7 +179,17 @@ package final class UserVisits {
     }
 }
 
+extension FramedMessage {
+    fileprivate var isLogin: Bool {
+        guard type == .request, case .logIn? = (try? Request.decode(body))?.operation else { return false }
+        return true
+    }
+}
+
 extension Failure {
+    fileprivate static let loginOnly = Failure(
+        .denied, "this connection serves only one login", why: "its key belonged to no user when it was opened",
+        try: "connect again with the same key once the login has succeeded")
     fileprivate static let leaderUnknown = Failure(
         .unavailable, "The swarm does not have a leader", why: "this manager can't find out whether the key is valid")
 }

@@ -8,8 +8,10 @@ package enum LinkError: Error, Equatable, Sendable {
     case refused
     /// A handshake message or a record does not open.
     case damaged
-    /// A length exceeds its bound.
+    /// A length in the handshake exceeds its bound.
     case tooLarge
+    /// The peer of an open channel has broken a limit.
+    case exceeded(ChannelLimit)
     /// Framing that no encoder of ours writes.
     case malformed(String)
     /// The peer's certificate, or its row, does not allow the link.
@@ -35,6 +37,7 @@ extension LinkError: CustomStringConvertible {
         case .refused: "its key is not known here, or too many connections arrived at once"
         case .damaged: "its data can't be opened with the link's keys"
         case .tooLarge: "it sent more at once than is allowed"
+        case .exceeded(let limit): "it broke a limit: \(limit)"
         case .malformed(let what): "it broke the protocol: \(what)"
         case .unauthorised(let why): why
         case .tableBehind: "this manager's table does not have its certificate yet"

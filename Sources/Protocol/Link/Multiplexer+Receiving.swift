@@ -10,32 +10,36 @@ extension Multiplexer {
         heardAt = max(heardAt, now)
         pingedAt = nil
         var messages: [FramedMessage] = []
-        do throws(FrameError) {
-            reader.append(bytes)
-            while let frame = try reader.nextFrame() {
-                if let message = try receiveFrame(frame) { messages.append(message) }
-            }
-        } catch {
-            switch error {
-            case .tooLarge: throw .tooLarge
-            case .malformed(let what): throw .malformed(what)
-            }
+        reader.append(bytes)
+        while let frame = try nextFrame() {
+            if let message = try receiveFrame(frame) { messages.append(message) }
         }
         if let failure { throw failure }
         return messages
     }
 
-    private mutating func receiveFrame(_ frame: Frame) throws(FrameError) -> FramedMessage? {
+    private mutating func nextFrame() throws(LinkError) -> Frame? {
+        do {
+            return try reader.nextFrame()
+        } catch {
+            switch error {
+            case .tooLarge: throw .exceeded(.frameBytes(frameBytes))
+            case .malformed(let what): throw .malformed(what)
+            }
+        }
+    }
+
+    private mutating func receiveFrame(_ frame: Frame) throws(LinkError) -> FramedMessage? {
         let type = FrameType(number: frame.header.type)
         let stream = frame.header.stream
         guard carries(type) else { throw .malformed("a frame of type \(type.rawValue) on the other connection") }
         switch type {
         case .credit where stream != 0:
-            guard let credit = try? Credit.decode(frame.body) else { throw .malformed("credit") }
+            guard let credit = try? Credit.decode(frame.body) else { throw .malformed("a Credit that does not decode") }
             try receiveCredit(Int(credit.bytes), to: stream)
             return nil
         case .ping where stream == 0:
-            guard let ping = try? Ping.decode(frame.body) else { throw .malformed("ping") }
+            guard let ping = try? Ping.decode(frame.body) else { throw .malformed("a Ping that does not decode") }
             // A peer with this much to read gets signs of life without a pong.
             if isFull { return nil }
             queueMessage(.pong, stream: 0, Pong { $0.number = ping.number }.encoded())
@@ -54,7 +58,7 @@ extension Multiplexer {
 
     /// Checks a frame against the open streams; `false`: the frame is late or exceeds the request limit, and is
     /// dropped.
-    private mutating func admitFrame(_ frame: Frame, _ type: FrameType) throws(FrameError) -> Bool {
+    private mutating func admitFrame(_ frame: Frame, _ type: FrameType) throws(LinkError) -> Bool {
         let stream = frame.header.stream
         let goesOn = frame.header.flags.contains(.more)
         if type.isOpening, refused.contains(stream) {
@@ -66,20 +70,22 @@ extension Multiplexer {
             case .open: break
             case .busy:
                 refuseAsBusy(type, stream)
-                guard refused.count < Self.maxPartial else { throw .tooLarge }
+                guard refused.count < Self.maxPartial else { throw .exceeded(.unfinishedMessages(Self.maxPartial)) }
                 if goesOn { refused.insert(stream) }
                 return false
             }
         }
         guard type.isStreamed else { return true }
         // Credit is returned only for consumed data, so half a message could wait for ever.
-        guard !goesOn, frame.body.count <= Limits.sentFrameBytes else { throw .malformed("data in parts") }
+        guard !goesOn else { throw .malformed("a streamed message in parts") }
+        guard frame.body.count <= Limits.sentFrameBytes else { throw .exceeded(.streamedBytes(Limits.sentFrameBytes)) }
         return try streams.chargePeerCredit(frame.body.count, of: stream, window: window)
     }
 
     private mutating func refuseAsBusy(_ type: FrameType, _ stream: UInt32) {
+        let why = isFull ? "\(Self.fullBytes) bytes of answers are unread" : "at most \(maxRequests) are allowed"
         let failure = Failure(
-            .unavailable, "too many requests are under way on this connection", try: "again in a second")
+            .unavailable, "too many requests are under way on this connection", why: why, try: "again in a second")
         if type == .request {
             var reply = Reply()
             reply.failure = failure
@@ -97,19 +103,21 @@ extension Multiplexer {
 
     /// The message that a frame completes, if any. Messages of different types may interleave on one stream, since
     /// consensus overtakes the others.
-    private mutating func reassembleMessage(_ frame: Frame, _ type: FrameType) throws(FrameError) -> Bytes? {
+    private mutating func reassembleMessage(_ frame: Frame, _ type: FrameType) throws(LinkError) -> Bytes? {
         let key = partialKey(frame.header.stream, type)
         let goesOn = frame.header.flags.contains(.more)
         let begun = partial[key]
         guard goesOn || begun != nil else { return frame.body }
         guard !goesOn || !frame.body.isEmpty else { throw .malformed("an empty part of a message") }
-        guard (begun?.parts.count ?? 0) < Self.maxParts else { throw .tooLarge }
-        guard begun != nil || partial.count < Self.maxPartial else { throw .tooLarge }
+        guard (begun?.parts.count ?? 0) < Self.maxParts else { throw .exceeded(.messageParts(Self.maxParts)) }
+        guard begun != nil || partial.count < Self.maxPartial else {
+            throw .exceeded(.unfinishedMessages(Self.maxPartial))
+        }
         let total = (begun?.count ?? 0) + frame.body.count
-        guard total <= Limits.messageBytes else { throw .tooLarge }
+        guard total <= Limits.messageBytes else { throw .exceeded(.messageBytes(Limits.messageBytes)) }
         if goesOn {
             partialBytes += frame.body.count
-            guard partialBytes <= maxPartialBytes else { throw .tooLarge }
+            guard partialBytes <= maxPartialBytes else { throw .exceeded(.unfinishedBytes(maxPartialBytes)) }
             partial[key, default: Partial()].parts.append(ownedCopy(frame.body, type))
             partial[key, default: Partial()].count = total
             return nil

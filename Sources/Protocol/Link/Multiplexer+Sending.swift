@@ -53,8 +53,8 @@ extension Multiplexer {
         }
     }
 
-    /// - Throws: `FrameError.malformed` if the total credit would exceed `maxCredit`.
-    mutating func receiveCredit(_ bytes: Int, to stream: UInt32) throws(FrameError) {
+    /// - Throws: `LinkError.malformed` if the total credit would exceed `maxCredit`.
+    mutating func receiveCredit(_ bytes: Int, to stream: UInt32) throws(LinkError) {
         guard let credit = windows[stream]?.credit else { return }
         guard credit + bytes <= Self.maxCredit else { throw .malformed("more credit than there is") }
         windows[stream]?.addCredit(bytes)

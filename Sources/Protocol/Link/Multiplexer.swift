@@ -38,6 +38,8 @@ package struct Multiplexer: Sendable {
     }
 
     var reader: FrameReader
+    /// The largest frame body that this end accepts.
+    let frameBytes: Int
     /// The lane whose types travel here; `nil`: all types, since this is the only connection.
     let lane: FrameType.Lane?
     let window: Int
@@ -75,6 +77,7 @@ package struct Multiplexer: Sendable {
         _ side: Side, lane: FrameType.Lane? = nil, frameBytes: Int, window: Int = Limits.initialCredit, at now: Moment
     ) {
         self.lane = lane
+        self.frameBytes = frameBytes
         reader = FrameReader(limit: frameBytes, wiping: true)
         streams = StreamTable(side)
         maxPartialBytes = frameBytes < Limits.frameBytes ? Limits.messageBytes : Self.partialBytes

@@ -104,7 +104,7 @@ package struct Records: Sendable {
         guard input.count >= 2 else { return nil }
         let length = unsafe Int(input[0]) << 8 | Int(input[1])
         let count = length - TransportCipher.tagBytes
-        guard (1...Self.plainBytes).contains(count) else { throw .tooLarge }
+        guard (1...Self.plainBytes).contains(count) else { throw .exceeded(.recordBytes(Self.plainBytes)) }
         guard input.count >= 2 + length else { return nil }
         do throws(NoiseError) {
             try unsafe receive.open(.init(rebasing: input[2..<2 + length]), into: .init(rebasing: output[..<count]))

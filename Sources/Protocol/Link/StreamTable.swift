@@ -52,9 +52,8 @@ struct StreamTable: Sendable {
 
     /// Opens a stream of the peer.
     ///
-    /// - Throws: `FrameError.malformed` for a number that is not the peer's to open, or is already open.
-    mutating func acceptPeerStream(_ type: FrameType, _ stream: UInt32, maxRequests: Int) throws(FrameError) -> Verdict
-    {
+    /// - Throws: `LinkError.malformed` for a number that is not the peer's to open, or is already open.
+    mutating func acceptPeerStream(_ type: FrameType, _ stream: UInt32, maxRequests: Int) throws(LinkError) -> Verdict {
         guard stream != 0, stream.isMultiple(of: 2) == isDialler, !isOpen(stream) else {
             throw .malformed("stream \(stream) is not the peer's to open")
         }
@@ -95,8 +94,8 @@ struct StreamTable: Sendable {
 extension StreamTable {
     /// Charges received data to its stream's credit; `false`: the stream is not open.
     ///
-    /// - Throws: `FrameError.malformed` when the peer had no credit left.
-    mutating func chargePeerCredit(_ bytes: Int, of stream: UInt32, window: Int) throws(FrameError) -> Bool {
+    /// - Throws: `LinkError.malformed` when the peer had no credit left.
+    mutating func chargePeerCredit(_ bytes: Int, of stream: UInt32, window: Int) throws(LinkError) -> Bool {
         guard var open = streams[stream] else { return false }
         let lent = open.lent ?? window
         guard lent > 0 else { throw .malformed("data on stream \(stream) beyond its credit") }
