@@ -9,11 +9,13 @@ enum Tour: CaseIterable {
     case publishing
     case volumes, networks, gateway, data, logins, team, certificates, acme, unlocking, dumps
     case signOn
+    case client
 
     /// The pages, from the repository's root.
     var paths: [String] {
         switch self {
         case .mainJob: ["README.md"]
+        case .client: ["proto/WriteClient.md"]
         case .importing: Self.users("Start/ImportSwarm")
         case .scripts: Self.users("Scripts", "Secrets/Report", "Secrets/ValuesInLogs", "Secrets/DataKeys")
         case .problems: Self.users("Monitoring/Problems", "Monitoring/Notifications")
