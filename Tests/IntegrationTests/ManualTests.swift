@@ -20,9 +20,11 @@ import Testing
 
     private var manual: [Markdown] { files.filter { $0.path.hasPrefix(Markdown.manual) } }
 
-    /// The reference lists every command and shows usage lines, so the rules about running commands do not apply to it.
+    /// The generated reference lists every command and shows usage lines, so the rules about running commands do not
+    /// apply to it.
     private static func isHandWritten(_ file: Markdown) -> Bool {
-        !file.path.hasPrefix("\(Markdown.manual)/Reference/")
+        let reference = "\(Markdown.manual)/Reference"
+        return !file.path.hasPrefix("\(reference)/") || file.path.hasPrefix("\(reference)/Rules/")
     }
 
     @Test func `the index lists every page`() throws {
