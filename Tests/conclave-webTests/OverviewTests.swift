@@ -42,8 +42,8 @@ final class OverviewTests {
 
     @Test func `services lead the first page, and tasks and events have only their tabs`() {
         let tables: [JSON] = overview.json()["tables"]?.array ?? []
-        #expect(tables.map { $0["title"] } == ["Services", "Secrets and configs", "Nodes", "Tasks", "Last events"])
-        #expect(tables.map { $0["area"]?.string } == ["lead", "below", "below", nil, nil])
+        #expect(tables.map { $0["title"] } == ["Secrets and configs", "Services", "Nodes", "Tasks", "Last events"])
+        #expect(tables.map { $0["area"]?.string } == ["below", "lead", "below", nil, nil])
     }
 
     /// The rows of one table, without their empty cells.

@@ -79,14 +79,14 @@ struct SiteTests {
             ($0.name, $0.job, $0.replicated) = ("migrate", JobSpec(), ReplicatedMode { $0.replicas = 2 })
         }
         sample.services = [ShownService { ($0.service, $0.completed) = (Service { $0.spec = spec }, 2) }]
-        let row = Overview(sample: sample).json()["tables"]?.array?[0]["rows"]?.array?[0].array
+        let row = Overview(sample: sample).json()["tables"]?.array?[1]["rows"]?.array?[0].array
         #expect(row?[1]["text"] == "0 running, 2/2 completed" && row?[2]["text"] == "replicated job")
         #expect(Overview(sample: sample).problems == [])
         (sample.services[0].completed, sample.services[0].desired) = (1, 1)
         let job = ProblemObject(sample.services[0].service ?? Service())
         sample.cluster?.addProblems([Problem(.jobFailed, job, "job migrate has failed")], acceptances: [])
         #expect(Overview(sample: sample).problems.map(\.text) == ["job migrate has failed"])
-        #expect(Overview(sample: sample).json()["tables"]?.array?[0]["rows"]?.array?[0].array?[1]["tone"] == "bad")
+        #expect(Overview(sample: sample).json()["tables"]?.array?[1]["rows"]?.array?[0].array?[1]["tone"] == "bad")
     }
 
     @Test func `a long table is cut, and keeps the rows that need attention`() {
@@ -99,7 +99,7 @@ struct SiteTests {
                 )
             }
         }
-        let table = Overview(sample: sample).json()["tables"]?.array?[0]
+        let table = Overview(sample: sample).json()["tables"]?.array?[1]
         #expect(table?["more"] == 100 && table?["rows"]?.array?[0].array?[0]["text"] == "s300")
     }
 }

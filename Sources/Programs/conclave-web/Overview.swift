@@ -60,8 +60,9 @@ struct Overview {
         serviceProblems = Dictionary(grouping: sample.problems) { $0.object?.id ?? "" }
         problems = findProblems()
         if sample.own?.role == .manager, sample.state != .locked {
+            // Scripts may rely on this order, so the page arranges the tables by their areas.
             let tables = [
-                serviceTable.shown(in: .lead), stackTable?.shown(in: .side), sourceTable.shown(in: .below),
+                stackTable?.shown(in: .side), sourceTable.shown(in: .below), serviceTable.shown(in: .lead),
                 sample.grants.isEmpty ? nil : grantTable.shown(in: .below), nodeTable.shown(in: .below), taskTable,
                 eventTable,
             ]
