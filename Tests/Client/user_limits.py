@@ -37,20 +37,23 @@ channel = example.Channel(stranger)
 report("a large login", channel, channel.send(log_in={"proof": bytes(1 << 20)}), with_reason=True)
 
 channel = example.Channel(context)
-print(f"announced: {channel.max_frame}")
-report("the largest frame", channel, send_secret(channel, 511_999))
+limits = example.decode("Welcome", channel.read_frame()[3])
+print(
+    "announced:", channel.max_frame, limits.max_message, limits.max_value, limits.max_requests, limits.max_connections
+)
+report("the largest frame", channel, send_secret(channel, limits.max_value))
 channel.max_frame += 1
-report("one byte more", channel, send_secret(channel, 511_999))
+report("one byte more", channel, send_secret(channel, limits.max_value))
 
 channel = example.Channel(context)
-report("a large message", channel, send_secret(channel, 2 << 20))
+report("a large message", channel, send_secret(channel, limits.max_message))
 
 channel = example.Channel(context)
 channel.next_stream = 2
 report("an even stream", channel, channel.send(list_secrets={}), with_reason=True)
 
 channel = example.Channel(context)
-for _ in range(31):
+for _ in range(limits.max_requests - 1):
     channel.ask(watch_events={})
 watch = channel.send(watch_events={})
 report("32 watches", channel, watch)

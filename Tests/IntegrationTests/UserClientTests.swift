@@ -57,7 +57,7 @@ struct UserClientTests {
                 "after the login: this connection serves only one login",
                 "a large login: the cluster does not know this key; it has expired, or it or its user was removed; "
                     + "such a connection may send at most 32768 bytes",
-                "announced: 65536",
+                "announced: 65536 2097152 511999 32 32",
                 "the largest frame: accepted",
                 "one byte more: a frame may have at most 65536 bytes",
                 "a large message: a message may have at most 2097152 bytes",

@@ -167,6 +167,11 @@ class Channel:
         self.plain = self.plain[count:]
         return data
 
+    def read_frame(self) -> tuple[int, int, int, bytes]:
+        """The next frame's type, flags, stream and body."""
+        length, kind, flags, _, stream = struct.unpack("<IHBBI", self.read_plain(12))
+        return kind, flags, stream, self.read_plain(length)
+
     def write_frame(self, kind: int, flags: int, stream: int, body: bytes) -> None:
         frame = struct.pack("<IHBBI", len(body), kind, flags, 1 if kind == REQUEST else 0, stream) + body
         # If the manager has closed the connection, the next read finds its Goodbye with the reason.
@@ -188,8 +193,7 @@ class Channel:
         """The next Reply on a stream."""
         whole = b""
         while True:
-            length, kind, flags, _, stream = struct.unpack("<IHBBI", self.read_plain(12))
-            body = self.read_plain(length)
+            kind, flags, stream, body = self.read_frame()
             if kind == PING:
                 self.write_frame(PONG, 0, 0, body)
             if kind == GOODBYE:

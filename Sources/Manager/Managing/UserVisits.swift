@@ -87,8 +87,18 @@ package final class UserVisits {
         guard let found = manager.store.user(withKey: key, at: manager.wallClock) else { return false }
         manager.links.callerIsKnown(peer)
         admit(peer, as: found.user.actor(at: peer.host, key: found.key))
-        peer.sendFrame(.welcome, Welcome { $0.managers = manager.store.managerAddresses.map(\.address) }.encoded())
+        peer.sendFrame(.welcome, welcome.encoded())
         return true
+    }
+
+    private var welcome: Welcome {
+        Welcome {
+            $0.managers = manager.store.managerAddresses.map(\.address)
+            $0.maxMessage = UInt32(Limits.messageBytes)
+            $0.maxValue = UInt32(StoreLimits.secretBytes - 1)
+            $0.maxRequests = UInt32(Self.mostEach)
+            $0.maxConnections = UInt32(Self.mostEach)
+        }
     }
 
     private func admit(_ peer: Peer, as actor: Actor) {

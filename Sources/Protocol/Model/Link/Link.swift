@@ -113,6 +113,14 @@ public struct Welcome: Message {
     public var parameters: LinkParameters?
     /// For a user: the managers' addresses.
     public var managers: [String] = []
+    /// For a user: the largest message, in bytes.
+    public var maxMessage: UInt32 = 0
+    /// For a user: the largest value of a secret, in bytes.
+    public var maxValue: UInt32 = 0
+    /// For a user: how many requests and streams may be under way at this manager, on all connections together.
+    public var maxRequests: UInt32 = 0
+    /// For a user: how many connections this manager keeps.
+    public var maxConnections: UInt32 = 0
 
     @inlinable
     public init() {}
@@ -120,6 +128,10 @@ public struct Welcome: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.message(1, "parameters", &parameters)
         try coder.strings(2, "managers", &managers)
+        try coder.uint32(3, "max_message", &maxMessage)
+        try coder.uint32(4, "max_value", &maxValue)
+        try coder.uint32(5, "max_requests", &maxRequests)
+        try coder.uint32(6, "max_connections", &maxConnections)
         coder.dropUnknown()
     }
 }
