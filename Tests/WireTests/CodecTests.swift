@@ -91,8 +91,8 @@ struct Sample: Message {
         #expect(try Sample.decode(encoded) == sample)
     }
 
-    @Test func `a message with more parts than the sizer can record is encoded correctly`() throws {
-        for count in [1, Limits.notedLengths - 3, Limits.notedLengths, 800] {
+    @Test func `a message with many parts is encoded correctly`() throws {
+        for count in [1, 253, 256, 800] {
             var sample = Sample.full
             sample.leaves = (0..<count).map { number in
                 var leaf = Leaf()
@@ -108,6 +108,23 @@ struct Sample: Message {
                 tree.name += "n"
             }
             #expect(try VectorMessages.Node.decode(tree.encoded()) == tree)
+        }
+    }
+
+    @Test func `nested lengths of every width are right, and nothing is written after the end`() throws {
+        let lengths = [0, 1] + Array(120...130) + Array(4085...4100) + Array(16_375...16_386) + [2_097_152]
+        for length in lengths {
+            let long = VectorMessages.Node { $0.name = String(repeating: "x", count: length) }
+            let short = VectorMessages.Node { $0.name = "y" }
+            for children in [[long], [long, short], [short, long], [long, VectorMessages.Node()]] {
+                let tree = VectorMessages.Node { $0.children = [VectorMessages.Node { $0.children = children }] }
+                let encoded = tree.encoded()
+                #expect(encoded.count == tree.encodedSize)
+                #expect(try VectorMessages.Node.decode(encoded) == tree)
+                var buffer = [UInt8](repeating: 0xee, count: encoded.count + 200)
+                #expect(unsafe buffer.withUnsafeMutableBytes { unsafe tree.encode(into: $0) } == encoded.count)
+                #expect(buffer == encoded.array + [UInt8](repeating: 0xee, count: 200))
+            }
         }
     }
 

@@ -1,24 +1,24 @@
 import Bytes
 
-/// Writes a message in its canonical form into a buffer of exactly its size; stores nothing into the message.
+/// Writes a message in its canonical form, in one pass; stores nothing into the message.
 ///
 /// Known fields by ascending number, numbers packed, varints minimal, maps by key, unknown fields last.
 /// Safe: every write is checked against the buffer's end, once per field; the encoder lives only inside the call that
-/// lends the buffer and the sizer's recorded lengths.
+/// lends the buffer.
 @safe
 @frozen
 public struct Encoder: Coder, OneOfCoder {
     @usableFromInline var next: UnsafeMutableRawPointer
     @usableFromInline let end: UnsafeMutableRawPointer
-    /// The lengths that the sizer recorded, and how many of them have been used.
-    @usableFromInline let notes: UnsafeBufferPointer<UInt32>
-    @usableFromInline var taken = 0
+    /// Whether the buffer was too small. Its content is then of no use, and nothing more is written.
+    @usableFromInline var hasOverflowed = false
+    /// Whether the value that is about to be written is in a list, and not its last element.
+    @usableFromInline var isElementFollowed = false
 
     @inlinable
-    init(_ base: UnsafeMutableRawPointer, count: Int, notes: UnsafeBufferPointer<UInt32>) {
+    init(_ base: UnsafeMutableRawPointer, count: Int) {
         unsafe next = base
         unsafe end = base + count
-        unsafe self.notes = notes
     }
 
     // MARK: Positions
@@ -65,13 +65,15 @@ public struct Encoder: Coder, OneOfCoder {
         let isPacked = K.isNumber && packed
         if isPacked {
             tag(number, WireType.length)
-            varint(UInt64(truncatingIfNeeded: nextRecordedLength() ?? Self.packedRunSize(kind, value)))
+            varint(UInt64(truncatingIfNeeded: Self.packedRunSize(kind, value)))
         }
         // Elements in place: iterating an array copies and retains each.
         unsafe value.withUnsafeBufferPointer { elements in
             guard let first = elements.baseAddress else { return }
             for index in elements.indices {
+                if hasOverflowed { return }
                 if !isPacked { tag(number, K.wire) }
+                isElementFollowed = index < elements.count - 1
                 unsafe K.write(first + index, to: &self)
             }
         }
@@ -85,8 +87,7 @@ public struct Encoder: Coder, OneOfCoder {
         unsafe value.pairs.withUnsafeBufferPointer { pairs in
             for index in pairs.indices {
                 tag(number, WireType.length)
-                unsafe varint(
-                    UInt64(truncatingIfNeeded: nextRecordedLength() ?? Self.mapEntrySize(key, element, pairs[index])))
+                unsafe varint(UInt64(truncatingIfNeeded: Self.mapEntrySize(key, element, pairs[index])))
                 tag(1, K.wire)
                 unsafe withUnsafePointer(to: pairs[index].key) { unsafe K.write($0, to: &self) }
                 tag(2, V.wire)
@@ -134,13 +135,34 @@ public struct Encoder: Coder, OneOfCoder {
 
     // MARK: Lengths of composite values
 
-    /// The next length that the sizer recorded, or `nil` if the sizer had no room for it.
+    /// Writes a nested message after its length, which is known only afterwards.
+    ///
+    /// Room is left for the length, and the message is moved if that was too little or too much. In a list, two bytes are
+    /// left: a shorter element is cheap to move, and a longer one is rare. Only one is left unless another element follows,
+    /// so that no byte beyond the encoding's end is ever written.
     @inlinable
     @inline(__always)
-    mutating func nextRecordedLength() -> Int? {
-        guard unsafe taken < notes.count else { return nil }
-        defer { taken &+= 1 }
-        return unsafe Int(notes[taken])
+    mutating func nested<M: Message>(_ message: UnsafePointer<M>) {
+        let start = unsafe next
+        let reserved = isElementFollowed ? 2 : 1
+        isElementFollowed = false
+        guard hasRoom(reserved) else { return }
+        unsafe next += reserved
+        unsafe M.walk(message, &self)
+        unsafe fillInLength(at: start, reserved: reserved)
+    }
+
+    @usableFromInline
+    mutating func fillInLength(at start: UnsafeMutableRawPointer, reserved: Int) {
+        let content = unsafe start + reserved
+        let length = unsafe next - content
+        let width = Varint.size(UInt64(truncatingIfNeeded: length))
+        guard !hasOverflowed, hasRoom(width - reserved) else { return }
+        if width != reserved {
+            unsafe (start + width).copyMemory(from: content, byteCount: length)
+            unsafe next += width - reserved
+        }
+        unsafe _ = Self.writeByteByByte(UInt64(truncatingIfNeeded: length), at: start)
     }
 
     @inlinable
@@ -160,11 +182,14 @@ public struct Encoder: Coder, OneOfCoder {
 
     // MARK: Primitives
 
+    /// Whether `count` more bytes fit; if not, the encoder has overflowed.
     @inlinable
     @inline(__always)
-    func requireRoom(_ count: Int) {
-        let left = unsafe end - next
-        precondition(count <= left, "a message grew while it was encoded: \(count) bytes, room for \(left)")
+    mutating func hasRoom(_ count: Int) -> Bool {
+        if _fastPath(unsafe count <= end - next) { return true }
+        unsafe next = end
+        hasOverflowed = true
+        return false
     }
 
     @inlinable
@@ -177,43 +202,47 @@ public struct Encoder: Coder, OneOfCoder {
     @inline(__always)
     mutating func varint(_ value: UInt64) {
         if value < 0x80 {
-            requireRoom(1)
+            guard hasRoom(1) else { return }
             unsafe next.storeBytes(of: UInt8(truncatingIfNeeded: value), as: UInt8.self)
             unsafe next += 1
         } else if value < 0x4000 {
-            requireRoom(2)
+            guard hasRoom(2) else { return }
             let pair = UInt16(truncatingIfNeeded: value & 0x7f | 0x80 | value << 1 & 0x7f00)
             unsafe next.storeBytes(of: pair.littleEndian, as: UInt16.self)
             unsafe next += 2
         } else {
-            unsafe next = Self.longVarint(value, at: next, end)
+            guard hasRoom(Varint.size(value)) else { return }
+            unsafe next = Self.longVarint(value, at: next)
         }
     }
 
-    /// Writes a varint of three bytes or more at `start`, and returns the address after it.
+    /// Writes a varint of three bytes or more at `start`, where it fits, and returns the address after it.
     @usableFromInline
-    static func longVarint(
-        _ value: UInt64, at start: UnsafeMutableRawPointer, _ end: UnsafeMutableRawPointer
-    ) -> UnsafeMutableRawPointer {
-        let left = unsafe end - start
-        if value < 1 << 21, left >= 3 {
+    static func longVarint(_ value: UInt64, at start: UnsafeMutableRawPointer) -> UnsafeMutableRawPointer {
+        if value < 1 << 21 {
             let low = UInt16(truncatingIfNeeded: value & 0x7f | value << 1 & 0x7f00 | 0x8080)
             unsafe start.storeBytes(of: low.littleEndian, as: UInt16.self)
             unsafe start.storeBytes(of: UInt8(truncatingIfNeeded: value >> 14), toByteOffset: 2, as: UInt8.self)
             return unsafe start + 3
         }
         let count = Varint.size(value)
-        precondition(count <= left, "a message grew while it was encoded: \(count) bytes, room for \(left)")
-        if value < 1 << 56, left >= 8 {
-            // Eight bytes at once: spread the seven-bit groups, and set the high bit on all but the last. The bytes
-            // after the varint are overwritten later.
+        if value < 1 << 56 {
+            // Four to eight bytes at once: spread the seven-bit groups, set the high bit on all but the last, and store
+            // the first four bytes and the last four.
             var groups = value & 0x0fff_ffff | value << 4 & 0x0fff_ffff_0000_0000
             groups = groups & 0x0000_3fff_0000_3fff | groups << 2 & 0x3fff_0000_3fff_0000
             groups = groups & 0x007f_007f_007f_007f | groups << 1 & 0x7f00_7f00_7f00_7f00
             groups |= 0x8080_8080_8080_8080 & (1 &<< UInt64(truncatingIfNeeded: 8 &* (count &- 1)) &- 1)
-            unsafe start.storeBytes(of: groups.littleEndian, as: UInt64.self)
+            let last = UInt32(truncatingIfNeeded: groups &>> UInt64(truncatingIfNeeded: 8 &* (count &- 4)))
+            unsafe start.storeBytes(of: UInt32(truncatingIfNeeded: groups).littleEndian, as: UInt32.self)
+            unsafe start.storeBytes(of: last.littleEndian, toByteOffset: count &- 4, as: UInt32.self)
             return unsafe start + count
         }
+        return unsafe writeByteByByte(value, at: start)
+    }
+
+    /// Writes any varint, and returns the address after it.
+    private static func writeByteByByte(_ value: UInt64, at start: UnsafeMutableRawPointer) -> UnsafeMutableRawPointer {
         var next = unsafe start
         var rest = value
         while rest >= 0x80 {
@@ -229,7 +258,7 @@ public struct Encoder: Coder, OneOfCoder {
     @inline(__always)
     mutating func fixed<Pattern: FixedWidthInteger & BitwiseCopyable>(_ value: Pattern) {
         let count = Pattern.bitWidth / 8
-        requireRoom(count)
+        guard hasRoom(count) else { return }
         unsafe next.storeBytes(of: value.littleEndian, as: Pattern.self)
         unsafe next += count
     }
@@ -244,7 +273,7 @@ public struct Encoder: Coder, OneOfCoder {
     @inlinable
     @inline(__always)
     mutating func writeRawBytes(_ bytes: UnsafeRawBufferPointer) {
-        requireRoom(bytes.count)
+        guard hasRoom(bytes.count) else { return }
         if let base = bytes.baseAddress { unsafe next.copyMemory(from: base, byteCount: bytes.count) }
         unsafe next += bytes.count
     }

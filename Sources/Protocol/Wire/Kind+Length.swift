@@ -123,8 +123,7 @@ public enum MessageKind<M: Message>: Kind {
     @inlinable
     @inline(__always)
     public static func write(_ value: UnsafePointer<M>, to encoder: inout Encoder) {
-        unsafe encoder.varint(UInt64(truncatingIfNeeded: encoder.nextRecordedLength() ?? value.pointee.encodedSize))
-        unsafe M.walk(value, &encoder)
+        unsafe encoder.nested(value)
     }
 
     public static var type: FieldType { .message(M.messageName) }

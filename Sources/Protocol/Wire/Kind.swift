@@ -9,8 +9,7 @@ public protocol Kind {
     static func isZero(_ value: Value) -> Bool
     /// Reads a value; a message is merged into `value`, everything else replaces it.
     static func read(_ decoder: inout Decoder, into value: inout Value) throws(WireError)
-    /// The number of bytes that `write` writes, without the tag but with any length prefix. A composite value records
-    /// its length in `sizer`, and `write` takes it from there.
+    /// The number of bytes that `write` writes, without the tag but with any length prefix.
     ///
     /// Both take a pointer: passed by value, a message would be copied at each level.
     static func size(_ value: UnsafePointer<Value>, in sizer: inout Sizer) -> Int

@@ -10,8 +10,7 @@ public enum Limits {
     public static let sentFrameBytes = 1 << 17
     /// One message in `MORE` frames: the largest secret, config or batch of entries with room to spare.
     public static let messageBytes = 1 << 21
-    /// The nested lengths that an encoder keeps on its stack (1 KiB) between sizing and writing: enough for a batch of
-    /// entries.
+    /// No longer a limit of the encoder; it stays for programs that name it.
     public static let notedLengths = 256
     /// The largest size that the encoding itself allows (a signed 32-bit length).
     public static let encodedBytes = Int(Int32.max)

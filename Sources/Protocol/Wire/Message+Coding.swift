@@ -84,64 +84,66 @@ extension Message {
     /// Appends the canonical encoding to `array`.
     @inlinable
     public func append(to array: inout [UInt8]) {
-        unsafe withSizes { (size, notes) in
-            if array.isEmpty {
-                array = unsafe [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
-                    unsafe encode(into: UnsafeMutableRawBufferPointer(start: buffer.baseAddress, count: size), notes)
-                    count = size
-                }
-            } else {
-                let first = array.count
-                array.appendZeros(size)
-                unsafe array.withUnsafeMutableBytes { unsafe encode(into: .init(rebasing: $0[first...]), notes) }
+        // Most messages fit into this, and to copy them costs less than to add up their size first.
+        var scratch = InlineArray<4096, UInt8>(repeating: 0)
+        let isAppended = unsafe withUnsafeMutableBytes(of: &scratch) { buffer in
+            guard let count = unsafe encodeIfItFits(into: buffer) else { return false }
+            unsafe array.append(contentsOf: UnsafeRawBufferPointer(start: buffer.baseAddress, count: count))
+            return true
+        }
+        if isAppended { return }
+        let size = encodableSize
+        if array.isEmpty {
+            array = unsafe [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
+                unsafe encode(filling: UnsafeMutableRawBufferPointer(start: buffer.baseAddress, count: size))
+                count = size
             }
+        } else {
+            let first = array.count
+            array.appendZeros(size)
+            unsafe array.withUnsafeMutableBytes { unsafe encode(filling: .init(rebasing: $0[first...])) }
         }
     }
 
-    /// Writes the canonical encoding to the start of `buffer`, which has room for it, and returns its length.
+    /// Writes the canonical encoding to the start of `buffer`, which has room for it, and returns its length. The rest of
+    /// the buffer stays as it is.
     @inlinable
     @discardableResult
     public func encode(into buffer: UnsafeMutableRawBufferPointer) -> Int {
-        unsafe withSizes { (size, notes) in
-            precondition(size <= buffer.count, "a message of \(size) bytes, room for \(buffer.count)")
-            unsafe encode(into: UnsafeMutableRawBufferPointer(start: buffer.baseAddress, count: size), notes)
-            return size
+        guard let count = unsafe encodeIfItFits(into: buffer) else {
+            preconditionFailure("a message of \(encodedSize) bytes, room for \(buffer.count)")
         }
+        return count
     }
 
     /// The canonical encoding in locked memory. A message that holds a secret is itself secret, and its plaintext is
     /// never in an array: a sender seals it straight from this buffer.
     @inlinable
     public func encodedSecret() -> SecretBytes {
-        unsafe withSizes { (size, notes) in
-            unsafe SecretBytes(count: size) { (buffer) in
-                unsafe encode(into: buffer, notes)
-            }
-        }
+        unsafe SecretBytes(count: encodableSize) { (buffer) in unsafe encode(filling: buffer) }
     }
 
-    /// Lends `body` the size of the encoding and the lengths that the sizer recorded.
     @inlinable
-    @inline(__always)
-    func withSizes<R: ~Copyable>(_ body: (Int, UnsafeBufferPointer<UInt32>) -> R) -> R {
-        unsafe withUnsafeTemporaryAllocation(of: UInt32.self, capacity: Limits.notedLengths) { room in
-            var sizer = unsafe Sizer(room)
-            walk(&sizer)
-            precondition(sizer.size <= Limits.encodedBytes, "a message of \(sizer.size) bytes has no encoding")
-            let count = min(sizer.noted, room.count)
-            return unsafe body(sizer.size, UnsafeBufferPointer(rebasing: UnsafeBufferPointer(room)[..<count]))
-        }
+    var encodableSize: Int {
+        let size = encodedSize
+        precondition(size <= Limits.encodedBytes, "a message of \(size) bytes has no encoding")
+        return size
     }
 
     /// Writes the canonical encoding into `buffer`, which has exactly the encoded size.
     @inlinable
-    @inline(__always)
-    func encode(into buffer: UnsafeMutableRawBufferPointer, _ notes: UnsafeBufferPointer<UInt32>) {
-        guard let base = buffer.baseAddress else { return }
-        var encoder = unsafe Encoder(base, count: buffer.count, notes: notes)
+    func encode(filling buffer: UnsafeMutableRawBufferPointer) {
+        let count = unsafe encodeIfItFits(into: buffer)
+        precondition(count == buffer.count, "a message of \(buffer.count) bytes changed while it was encoded")
+    }
+
+    /// The length of the encoding that now begins `buffer`; `nil`: it does not fit.
+    @inlinable
+    func encodeIfItFits(into buffer: UnsafeMutableRawBufferPointer) -> Int? {
+        guard let base = buffer.baseAddress else { return encodedSize == 0 ? 0 : nil }
+        var encoder = unsafe Encoder(base, count: buffer.count)
         walk(&encoder)
-        let left = unsafe encoder.end - encoder.next
-        precondition(left == 0, "a message shrank by \(left) bytes while it was encoded")
+        return encoder.hasOverflowed ? nil : unsafe encoder.next - base
     }
 
     /// Shows the fields of an immutable message to a coder that stores nothing.

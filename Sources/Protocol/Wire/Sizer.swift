@@ -1,62 +1,26 @@
 import Bytes
 
 /// Adds up how many bytes a message takes; stores nothing into it.
-///
-/// The length of a composite value (a message, a map's pair, a packed run) is written before its parts. The sizer
-/// records each such length in the order of the walk, and the encoder, which walks the same way, takes them one by one.
-/// When `notes` is full, the encoder computes the remaining lengths again.
-///
-/// Safe: lengths are written only within `notes`, whose memory outlives the walk.
-@safe
 @frozen
 public struct Sizer: Coder, OneOfCoder {
     @usableFromInline var size = 0
-    @usableFromInline let notes: UnsafeMutableBufferPointer<UInt32>
-    /// The number of lengths seen, including those that did not fit in `notes`.
-    @usableFromInline var noted = 0
 
     @inlinable
-    init(_ notes: UnsafeMutableBufferPointer<UInt32>) {
-        unsafe self.notes = notes
-    }
-
-    /// A sizer that records no lengths.
-    @inlinable
-    init() {
-        unsafe notes = UnsafeMutableBufferPointer(start: nil, count: 0)
-    }
+    init() {}
 
     @inlinable
     @inline(__always)
     static func tagSize(_ number: UInt32) -> Int { Varint.size(UInt64(number) << 3) }
 
-    // MARK: Lengths of composite values
-
-    /// Returns and records the size of `message`, without adding it to `size`.
+    /// Returns the size of `message`, without adding it to `size`.
     @inlinable
     mutating func nestedMessageSize<M: Message>(_ message: UnsafePointer<M>) -> Int {
-        let slot = reserveLength()
         let outer = size
         size = 0
         unsafe M.walk(message, &self)
         let inner = size
         size = outer
-        recordLength(slot, inner)
         return inner
-    }
-
-    @inlinable
-    @inline(__always)
-    mutating func reserveLength() -> Int {
-        defer { noted &+= 1 }
-        return noted
-    }
-
-    @inlinable
-    @inline(__always)
-    func recordLength(_ slot: Int, _ length: Int) {
-        // Truncation is harmless: a length of more than 32 bits is never encoded.
-        if unsafe slot < notes.count { unsafe notes[slot] = UInt32(truncatingIfNeeded: length) }
     }
 
     // MARK: Positions
@@ -94,13 +58,10 @@ public struct Sizer: Coder, OneOfCoder {
     @inlinable
     @inline(never)
     mutating func addElements<K: Kind>(_ kind: K.Type, _ number: UInt32, _ value: [K.Value], packed: Bool) {
+        let run = elementsSize(kind, value)
         if K.isNumber && packed {
-            let slot = reserveLength()
-            let run = elementsSize(kind, value)
-            recordLength(slot, run)
             size &+= Self.tagSize(number) &+ Varint.sizeWithLength(run)
         } else {
-            let run = elementsSize(kind, value)
             size &+= Self.tagSize(number) &* value.count &+ run
         }
     }
@@ -124,11 +85,9 @@ public struct Sizer: Coder, OneOfCoder {
     ) throws(WireError) where K.Value: MapKey {
         unsafe value.pairs.withUnsafeBufferPointer { pairs in
             for slot in pairs.indices {
-                let note = reserveLength()
                 let key = unsafe withUnsafePointer(to: pairs[slot].key) { unsafe K.size($0, in: &self) }
                 let value = unsafe withUnsafePointer(to: pairs[slot].value) { unsafe V.size($0, in: &self) }
                 let length = 2 &+ key &+ value
-                recordLength(note, length)
                 size &+= Self.tagSize(number) &+ Varint.sizeWithLength(length)
             }
         }
