@@ -52,11 +52,12 @@ struct Bench {
     }
 
     func snapshot(
-        _ index: UInt64, term: UInt64 = 1, configuration: Configuration = one, pieces: [SnapshotPieces.Piece] = []
+        _ index: UInt64, term: UInt64 = 1, configuration: Configuration = one, pieces: [SnapshotPieces.Piece] = [],
+        level: UInt32 = FeatureLevel.own
     ) throws(LogError) -> LogMark {
         let head = SnapshotMark(index: Index(index), term: Term(term), configuration: configuration)
         let writer = try SnapshotWriter(
-            snapshots, identity: identity, keys: keys, head: head, random: SplitMix(seed: index))
+            snapshots, identity: identity, keys: keys, head: head, level: level, random: SplitMix(seed: index))
         for piece in pieces { try writer.append(piece) }
         return try writer.finish()
     }

@@ -153,6 +153,19 @@ struct SnapshotTests {
         return try SnapshotReader(bench.snapshots, identity: bench.identity, keys: bench.keys, name: name)
     }
 
+    @Test func `a snapshot has the format that the releases of its level read, and both give the same stream`() throws {
+        let streams = try [(FeatureLevel.unhashedSnapshots - 1, 1), (FeatureLevel.unhashedSnapshots, 2)].map {
+            (level: UInt32, version: UInt32) in
+            let bench = Bench()
+            let mark = try bench.snapshot(9, pieces: pieces(), level: level)
+            let file = Bytes(try #require(bench.snapshots.content(SnapshotFile.name(mark))))
+            #expect(file.number(at: 8) == version)
+            return (bytes: file.count, stream: try stream(try reader(bench)))
+        }
+        #expect(streams[0].stream == streams[1].stream)
+        #expect(streams[0].bytes == streams[1].bytes + 32)
+    }
+
     @Test func `a snapshot yields its pieces from any split stream, and a receiver writes the same stream`() throws {
         let bench = Bench()
         let mark = try bench.snapshot(9, pieces: pieces())

@@ -140,7 +140,7 @@ extension Member {
             return stepStorage(.notTaken)
         }
         let writing = SnapshotWriting(
-            snapshots, identity: identity, keys: keys.withoutOlder, head: mark,
+            snapshots, identity: identity, keys: keys.withoutOlder, head: mark, level: store.level,
             store: store.snapshot(environment.quarantine), random: environment.makeGenerator())
         writeSnapshot(writing)
     }
@@ -314,6 +314,7 @@ private final class SnapshotWriting: @unchecked Sendable {
     private let identity: LogIdentity
     private let keys: LogKeys
     private let head: SnapshotMark
+    private let level: UInt32
     private var random: SecureGenerator
     private var store: SavedStore?
     private var writer: SnapshotWriter?
@@ -322,13 +323,14 @@ private final class SnapshotWriting: @unchecked Sendable {
     static let portionBytes: UInt64 = 4 << 20
 
     init(
-        _ files: LogFolder, identity: LogIdentity, keys: LogKeys, head: SnapshotMark, store: SavedStore,
+        _ files: LogFolder, identity: LogIdentity, keys: LogKeys, head: SnapshotMark, level: UInt32, store: SavedStore,
         random: SecureGenerator
     ) {
         self.files = files
         self.identity = identity
         self.keys = keys
         self.head = head
+        self.level = level
         self.store = store
         self.random = random
     }
@@ -356,7 +358,7 @@ private final class SnapshotWriting: @unchecked Sendable {
     private func openedWriter() throws(LogError) -> SnapshotWriter {
         if let writer { return writer }
         try files.recreateFolder()
-        let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: head, random: random)
+        let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: head, level: level, random: random)
         self.writer = writer
         return writer
     }

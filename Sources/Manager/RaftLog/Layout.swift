@@ -67,10 +67,10 @@ extension StaticString {
 
 extension [UInt8] {
     /// A page with the common head: `magic`, version 1, the key's number, the owner's identity, and the file's ID.
-    init(page magic: StaticString, keyID: UInt32, identity: LogIdentity, fileID: FileID) {
+    init(page magic: StaticString, version: UInt32 = 1, keyID: UInt32, identity: LogIdentity, fileID: FileID) {
         self.init(repeating: 0, count: LogLimits.pageBytes)
         put(Bytes(magic.bytes), at: 0)
-        put(UInt32(1), at: 8)
+        put(version, at: 8)
         put(keyID, at: 12)
         put(identity.cluster, at: 16)
         put(identity.member.rawValue, at: 32)
@@ -81,19 +81,20 @@ extension [UInt8] {
 
 /// The head that all pages share, after the common checks.
 struct PageHead {
+    let version: UInt32
     let keyID: UInt32
     let fileID: FileID
 
-    init(_ page: Bytes, magic: StaticString, identity: LogIdentity, file: String) throws(LogError) {
+    init(_ page: Bytes, magic: StaticString, newest: UInt32 = 1, identity: LogIdentity, file: String) throws(LogError) {
         guard page.begins(with: magic), page.hasGoodSum else { throw .corrupt(file: file, offset: 0) }
-        try self.init(unsummed: page, identity: identity, file: file)
+        try self.init(unsummed: page, newest: newest, identity: identity, file: file)
     }
 
     /// Reads the head of a page that is verified by other means than a checksum; at least 72 bytes.
-    init(unsummed page: Bytes, identity: LogIdentity, file: String) throws(LogError) {
-        let version: UInt32 = page.number(at: 8)
-        guard version <= 1 else { throw .newer(file: file, version: version) }
-        guard version == 1 else { throw .corrupt(file: file, offset: 8) }
+    init(unsummed page: Bytes, newest: UInt32 = 1, identity: LogIdentity, file: String) throws(LogError) {
+        version = page.number(at: 8)
+        guard version <= newest else { throw .newer(file: file, version: version) }
+        guard version >= 1 else { throw .corrupt(file: file, offset: 8) }
         keyID = page.number(at: 12)
         let owner = LogIdentity(
             cluster: page.fixed(at: 16), member: MemberID(page.number(at: 32)), incarnation: page.fixed(at: 40))

@@ -16,6 +16,9 @@ package struct SnapshotFile {
         case end = 3
     }
 
+    /// Whether the end has a hash of the canonical stream, which releases before level 13 demand. It proves nothing that the
+    /// chained seals of the chunks don't, and costs more than they do.
+    let isHashed: Bool
     package let keyID: UInt32
     let fileID: FileID
     package let index: Index
@@ -30,7 +33,8 @@ package struct SnapshotFile {
     }
 
     func page(_ identity: LogIdentity) -> [UInt8] {
-        var page = [UInt8](page: Self.magic, keyID: keyID, identity: identity, fileID: fileID)
+        var page = [UInt8](
+            page: Self.magic, version: isHashed ? 1 : 2, keyID: keyID, identity: identity, fileID: fileID)
         page.put(index.rawValue, at: 72)
         page.put(term.rawValue, at: 80)
         page.put(commitment, at: 88)
@@ -38,7 +42,8 @@ package struct SnapshotFile {
         return page
     }
 
-    init(keyID: UInt32, fileID: FileID, index: Index, term: Term, commitment: Digest) {
+    init(isHashed: Bool, keyID: UInt32, fileID: FileID, index: Index, term: Term, commitment: Digest) {
+        self.isHashed = isHashed
         self.keyID = keyID
         self.fileID = fileID
         self.index = index
@@ -47,9 +52,10 @@ package struct SnapshotFile {
     }
 
     init(_ page: Bytes, identity: LogIdentity, file: String) throws(LogError) {
-        let head = try PageHead(page, magic: Self.magic, identity: identity, file: file)
+        let head = try PageHead(page, magic: Self.magic, newest: 2, identity: identity, file: file)
         self.init(
-            keyID: head.keyID, fileID: head.fileID, index: Index(page.number(at: 72)), term: Term(page.number(at: 80)),
+            isHashed: head.version == 1, keyID: head.keyID, fileID: head.fileID, index: Index(page.number(at: 72)),
+            term: Term(page.number(at: 80)),
             commitment: page.digest(at: 88))
         guard self.page(identity) == page.array else { throw .corrupt(file: file, offset: 0) }
     }

@@ -17,8 +17,6 @@ package final class SnapshotReader: @unchecked Sendable {
     private var chunks: SnapshotChunks
     /// Where in the canonical stream the next portion begins.
     private var position: UInt64 = 0
-    /// The hash of the stream so far; `nil` after its end.
-    private var hash: HashStream? = HashStream()
     private var isDone = false
 
     /// - Throws: if the file is missing, damaged, foreign, or sealed under another key.
@@ -58,16 +56,15 @@ package final class SnapshotReader: @unchecked Sendable {
         case .plain:
             guard text.count == chunk.covers else { throw .corrupt(file: name, offset: offset) }
         case .end:
-            guard text.count == 40, text.number(at: 0) == position, chunks.isAtEnd, let whole = hash.take(),
-                whole.digest().bytes == text.slice(8..<40)
-            else { throw .corrupt(file: name, offset: offset) }
+            guard text.count == (header.isHashed ? 40 : 8), text.number(at: 0) == position, chunks.isAtEnd else {
+                throw .corrupt(file: name, offset: offset)
+            }
             isDone = true
             return nil
         case .head:
             throw .corrupt(file: name, offset: offset)
         }
         guard !portion.isEmpty else { throw .corrupt(file: name, offset: offset) }
-        hash?.update(portion)
         position += UInt64(portion.count)
         return portion
     }

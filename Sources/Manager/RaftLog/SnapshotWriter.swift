@@ -21,7 +21,7 @@ package final class SnapshotWriter: @unchecked Sendable {
     /// Fast: a snapshot is written again and again, and read once.
     private let deflater = Deflater(level: 1)
     private var random: any RandomNumberGenerator
-    /// The hash of the canonical stream so far; `nil` when finished.
+    /// The hash of the canonical stream so far, if the file is to have one.
     private var hash: HashStream?
     private var incoming = SnapshotPieces()
     /// The content of the next chunk, and whether any of it must never be compressed.
@@ -37,9 +37,11 @@ package final class SnapshotWriter: @unchecked Sendable {
     /// The length of the canonical stream so far: the offset at which a transfer resumes.
     package private(set) var count: UInt64 = 0
 
+    /// - Parameter level: the cluster's feature level, or a lower one; every release of that level can read the file.
     /// - Throws: `full` or `failed`.
     package init(
         _ files: any SegmentFiles, identity: LogIdentity, keys: LogKeys, head: SnapshotMark,
+        level: UInt32 = FeatureLevel.lowest,
         random: any RandomNumberGenerator = SecureGenerator()
     ) throws(LogError) {
         var random = random
@@ -47,10 +49,11 @@ package final class SnapshotWriter: @unchecked Sendable {
         let fileID = FileID(random: &random)
         let fileKey = LogKeys.deriveFileKey(key, fileID, identity, personal: SnapshotFile.personal)
         header = SnapshotFile(
-            keyID: key.id, fileID: fileID, index: head.index, term: head.term, commitment: fileKey.commitment)
+            isHashed: level < FeatureLevel.unhashedSnapshots, keyID: key.id, fileID: fileID, index: head.index,
+            term: head.term, commitment: fileKey.commitment)
         let page = header.page(identity)
         seal = SnapshotSeal(page: Bytes(page), fileKey)
-        hash = HashStream()
+        hash = header.isHashed ? HashStream() : nil
         self.files = files
         self.identity = identity
         self.keys = keys
@@ -108,8 +111,7 @@ package final class SnapshotWriter: @unchecked Sendable {
         try flushChunk()
         var text = [UInt8](repeating: 0, count: 8)
         text.put(count, at: 0)
-        guard let whole = hash.take() else { preconditionFailure("a snapshot is finished once") }
-        text += whole.digest().bytes
+        if let whole = hash.take() { text += whole.digest().bytes }
         try sealChunk(.end, Bytes(text), covers: 0)
         try writeSealedChunks()
         let name = name

@@ -108,4 +108,6 @@ package enum FeatureLevel {
     package static let identityTokens: UInt32 = 13
     /// A user can be made to sign in at the firm's OpenID provider.
     package static let signOn: UInt32 = 13
+    /// A snapshot's file ends without a hash of its content.
+    package static let unhashedSnapshots: UInt32 = 13
 }
