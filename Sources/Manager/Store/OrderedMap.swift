@@ -50,7 +50,7 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
     }
 
     package subscript(key: Key) -> Value? {
-        get {
+        @inlinable get {
             let spot = locate(key)
             return spot.found ? leaves[spot.leaf][spot.at].box.value : nil
         }
@@ -74,10 +74,11 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
         }
     }
 
-    /// Frees the value of `key`, if there is one, and puts one in its stead that other keys may have too.
-    mutating func replaceValue(of key: Key, by standIn: Shared<Value>) {
+    /// Gives `key` a value that other keys may have too, and frees its own if it has one.
+    mutating func putStandIn(_ standIn: Shared<Value>, at key: Key) {
         let spot = locate(key)
-        if spot.found { leaves[spot.leaf][spot.at].box = standIn }
+        guard spot.found else { return insert(Pair(key: key, box: standIn), leaf: spot.leaf, at: spot.at) }
+        leaves[spot.leaf][spot.at].box = standIn
     }
 
     /// The value without a copy.
@@ -110,7 +111,10 @@ package struct OrderedMap<Key: Comparable & Sendable, Value: Sendable>: Sendable
     }
 
     /// The values of those `keys` that have one, in the same order.
-    package func values(of keys: [Key]) -> [Value] { shared(keys).map(\.value) }
+    package func values(of keys: [Key]) -> [Value] {
+        // In generic code, a key path would be built anew for each call.
+        shared(keys).map { $0.value }
+    }
 
     private mutating func insert(_ pair: Pair, leaf: Int, at: Int) {
         count += 1
@@ -163,6 +167,14 @@ extension OrderedMap: Sequence {
 
         @usableFromInline
         package mutating func next() -> (key: Key, value: Value)? {
+            nextPair().map { ($0.key, $0.box.value) }
+        }
+
+        /// The next value, without a copy.
+        mutating func nextShared() -> Shared<Value>? { nextPair()?.box }
+
+        @inline(__always)
+        private mutating func nextPair() -> Pair? {
             guard leaf < map.leaves.count else { return nil }
             let pair = map.leaves[leaf][at]
             at += 1
@@ -170,7 +182,7 @@ extension OrderedMap: Sequence {
                 leaf += 1
                 at = 0
             }
-            return (pair.key, pair.box.value)
+            return pair
         }
     }
 

@@ -7,12 +7,12 @@ extension Caveats {
     /// the new value, so nothing else would tell the user in time.
     func dataKeyCaveats(of changes: [Change]) -> [String] {
         Set(changes.flatMap(replacedSecrets)).sorted().compactMap { id in
-            guard let secret = store.secrets[id] else { return nil }
-            let users = store.services.values(of: store.serviceIDs(using: secret.source))
+            guard let row = store.secrets.shared(id) else { return nil }
+            let users = store.services.values(of: store.serviceIDs(using: .secret(id)))
             // The name is not quoted, since it may be from a service that this user may not see.
-            guard secret.nameSuggestingDataKey(in: users) != nil else { return nil }
+            guard row.value.nameSuggestingDataKey(in: users) != nil else { return nil }
             return
-                "the name, target or variable of \(secret.name) suggests that it encrypts stored data, which another "
+                "the name, target or variable of \(row.value.name) suggests that it encrypts stored data, which another "
                 + "value can't read; if so, return to the old one with conclave secret rollback, and mark it with --key data"
         }
     }

@@ -49,9 +49,10 @@ extension Secret: StoredObject, StoredWithContents {
 
     func finishLoading(contents: [Bytes], into loader: inout StoreLoader) throws(StoreError) {
         try StoreLoader.checkName(name, isNotIn: loader.store.indexes.secrets.byName)
+        guard loader.keepsContent else { return loader.store.takeIDAndName(of: self) }
         var secret = self
         for index in versions.indices { secret.versions[index].sealed = contents[index] }
-        loader.insertSecret(secret)
+        loader.insertRow(secret)
     }
 }
 
@@ -72,10 +73,16 @@ struct TakenSecret {
 extension ReplicatedStore {
     private static let vacantSecret = Shared(Secret())
 
+    /// Stores no more of a secret than a loader needs to refuse a second one with its ID or name.
+    fileprivate mutating func takeIDAndName(of secret: Secret) {
+        secrets.putStandIn(Self.vacantSecret, at: secret.id)
+        indexes.secrets.byName[secret.name.folded] = secret.id
+    }
+
     /// Takes a secret out of the table and the indexes, so that the caller is the only owner of its versions.
     mutating func takeSecret(_ id: SecretID) -> (Secret, TakenSecret)? {
         guard let secret = secrets[id] else { return nil }
-        secrets.replaceValue(of: id, by: Self.vacantSecret)
+        secrets.putStandIn(Self.vacantSecret, at: id)
         let known = indexes.secrets.knownEpoch(of: secret.versions)
         indexes.markSecret(secret, nil)
         indexes.secrets.countEpochs(of: secret.versions, -1, known: known)

@@ -214,13 +214,22 @@ package struct SavedStore: Sendable {
 
 /// The remaining rows of one kind. A cursor holds no indexes, which the store would have to copy at its next change.
 private protocol RowCursor: Sendable {
-    mutating func nextRow() -> (any StoredKind)?
+    mutating func nextRow() -> (any SharedRow)?
+}
+
+/// A row of any kind, as the store holds it. To pass the row itself would retain each of its references.
+private protocol SharedRow: AnyObject {
+    func save(to saved: inout SavedStore) throws(Failure)
+}
+
+extension Shared: SharedRow where Value: StoredKind {
+    fileprivate func save(to saved: inout SavedStore) throws(Failure) { try value.save(to: &saved) }
 }
 
 private struct MapCursor<Row: StoredKind>: RowCursor {
     var rows: OrderedMap<Row.RowKey, Row>.Iterator
 
-    mutating func nextRow() -> (any StoredKind)? { rows.next()?.value }
+    mutating func nextRow() -> (any SharedRow)? { rows.nextShared() }
 }
 
 extension StoredKind {

@@ -12,7 +12,7 @@ import Wire
 ///     for portion in stream { try loader.loadPortion(portion) }
 ///     let store = try loader.finishLoading()
 package struct StoreLoader: Sendable {
-    private(set) var store: ReplicatedStore
+    var store: ReplicatedStore
     /// The beginning of a record whose end has not come yet; at most one record.
     private var pending: [UInt8] = []
     /// The number of records read, and their hash; the stream's end record must match both.
@@ -177,7 +177,7 @@ extension StoreLoader {
     /// Decodes a row, and refuses it if its key is taken.
     func decodeNewRow<Row: StoredKind>(_ kind: Row.Type, _ body: Bytes) throws(StoreError) -> Row {
         let row = try decode(kind, body)
-        guard Row.rows(in: store)[row.rowKey] == nil else { throw .saved(.malformed(record: records)) }
+        guard Row.rows(in: store).shared(row.rowKey) == nil else { throw .saved(.malformed(record: records)) }
         return row
     }
 
@@ -186,13 +186,6 @@ extension StoreLoader {
     }
 
     mutating func insertRow<Row: StoredKind>(_ row: Row) { Row.replace(nil, with: row, at: row.rowKey, in: &store) }
-
-    mutating func insertSecret(_ secret: Secret) {
-        insertRow(secret)
-        if !keepsContent { store.secrets.replaceValue(of: secret.id, by: Self.emptySecret) }
-    }
-
-    private static let emptySecret = Shared(Secret())
 
     /// Holds a row back until the contents of its versions have followed it.
     mutating func awaitContents<Row: StoredWithContents>(of row: Row) throws(StoreError) {
