@@ -5,11 +5,16 @@ import Model
 
 extension Agent {
     /// Whether a task that was asked to stop still holds something that `held` needs.
+    ///
+    /// An engine may keep a container's address and ports until it is removed, but gives them to the next one only at its
+    /// start. So the successor is prepared while the old container is being removed.
     func awaitsPredecessor(_ held: HeldTask) -> Bool {
         ending.contains { id in
             guard let old = tasks[id], old.task.kind != .grant, held.task.kind != .grant else { return false }
-            // An engine keeps a container's address and ports until it is removed.
-            return old.task.sharesEndpoint(with: held.task) || old.mayHoldValues && old.task.sharesWork(with: held.task)
+            let sharesEndpoint = old.task.sharesEndpoint(with: held.task)
+            guard held.phase == .accepted else { return sharesEndpoint }
+            guard old.mayHoldValues else { return false }
+            return sharesEndpoint || old.task.sharesWork(with: held.task)
         }
     }
 

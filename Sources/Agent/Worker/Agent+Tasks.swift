@@ -107,6 +107,10 @@ extension Agent {
             setTaskState(id, .preparing, "preparing")
             effects.append(.prepare(held.task, files, credentials: credentials))
         case .ready:
+            guard !awaitsPredecessor(held) else {
+                if held.status.reason != .awaitsPredecessor { setTaskState(id, .ready, "", .awaitsPredecessor) }
+                return
+            }
             guard !awaitsKeptVolume(held) else {
                 if held.status.reason != .awaitsVolume { setTaskState(id, .ready, "", .awaitsVolume) }
                 return
