@@ -69,6 +69,25 @@ private struct Fixture {
     #expect(throws: IdentityError.self) { try it.check(direct, it.issuer) }
 }
 
+@Test func `a remembered issuer vouches for no other certificate, root or time`() throws {
+    let it = Fixture()
+    let memo = IssuerMemo()
+    func check(_ anchor: Anchor, _ certificate: Bytes, _ issuer: Bytes, at time: Timestamp = now) -> CertifiedNode? {
+        try? anchor.checkChain(certificate: certificate, issuer: issuer, at: time, memo: memo)
+    }
+    for _ in 0..<2 {
+        #expect(try check(it.anchor, it.certificate, it.issuer) == it.check(it.certificate, it.issuer))
+        #expect(check(Fixture().anchor, it.certificate, it.issuer) == nil)
+        let later = Timestamp(seconds: now.seconds + 1000 * 86_400)
+        #expect(check(it.anchor, it.certificate, it.issuer, at: later)?.isExpired == true)
+        var issuer = try Certificate.decode(it.issuer)
+        var certificate = try Certificate.decode(it.certificate)
+        swap(&issuer.signature, &certificate.signature)
+        #expect(check(it.anchor, it.certificate, issuer.encoded()) == nil)
+        #expect(check(it.anchor, certificate.encoded(), it.issuer) == nil)
+    }
+}
+
 @Test func `a certificate with a changed bit, a missing end or a repeated field is refused`() {
     let it = Fixture()
     for which in 0..<2 {

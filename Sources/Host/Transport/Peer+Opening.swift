@@ -1,4 +1,5 @@
 import Bytes
+import Identity
 import Link
 import Model
 import Platform
@@ -7,9 +8,15 @@ import Wire
 // MARK: - Handshake
 
 extension Peer {
+    private static let issuers = IssuerMemo()
+
     func feedHandshake() {
         guard !isComputing, !isClosed, handshake != nil, !inbox.isEmpty else { return }
         let bytes = inbox.removeFirst()
+        // To read a hello costs less than to hand it to another thread.
+        guard hello != nil else {
+            return continueHandshake(Result { () throws(LinkError) in try handshake?.receiveHandshakeBytes(bytes) })
+        }
         computeHandshakeStage { (handshake: inout LinkHandshake) throws(LinkError) in
             try handshake.receiveHandshakeBytes(bytes)
         }
@@ -31,7 +38,8 @@ extension Peer {
                     guard let anchor, case .initiator(let payload, _)? = question else {
                         return (handshake, .success(question), nil)
                     }
-                    return (handshake, .success(question), PeerAuthorizer.checkChain(of: payload, anchor, at: time))
+                    let chain = PeerAuthorizer.checkChain(of: payload, anchor, at: time, memo: Self.issuers)
+                    return (handshake, .success(question), chain)
                 } catch {
                     return (handshake, .failure(error), nil)
                 }
@@ -41,13 +49,17 @@ extension Peer {
                 checkedChain = chain
                 guard !isClosed else { return }
                 self.handshake = handshake
-                writeHandshake()
-                switch result {
-                case .failure(let error): failChannel(error)
-                case .success(nil): feedHandshake()
-                case .success(let question?): answerHandshakeQuestion(question)
-                }
+                continueHandshake(result)
             })
+    }
+
+    private func continueHandshake(_ result: Result<LinkHandshake.Question?, LinkError>) {
+        writeHandshake()
+        switch result {
+        case .failure(let error): failChannel(error)
+        case .success(nil): feedHandshake()
+        case .success(let question?): answerHandshakeQuestion(question)
+        }
     }
 
     func writeHandshake() {

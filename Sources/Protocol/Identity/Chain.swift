@@ -76,12 +76,12 @@ package struct Anchor: Equatable, Sendable {
     ///
     /// - Throws: `IdentityError.certificate` naming the check.
     package func checkChain(
-        certificate: Bytes, issuer: Bytes, at now: Timestamp
+        certificate: Bytes, issuer: Bytes, at now: Timestamp, memo: IssuerMemo? = nil
     ) throws(IdentityError) -> CertifiedNode {
         let hint = (try? Certificate.decode(issuer))?.issuerKeyID
         let root = roots.last { VerifyingKey($0.key).map(KeyID.of) == hint } ?? newestRoot
         guard let rootKey = VerifyingKey(root.key) else { throw .certificate("the root key is malformed") }
-        let issuing = try verifiedBody(of: issuer, signer: rootKey, "issuing")
+        let issuing = try verifiedBody(of: issuer, signer: rootKey, "issuing", memo: memo)
         guard issuing.usage == CertificateBody.issuingUsage, issuing.role == .manager, issuing.key.isEmpty,
             let signer = VerifyingKey(issuing.signingKey), signer != .zero
         else { throw .certificate("the issuing certificate is for a different purpose") }
@@ -100,7 +100,7 @@ package struct Anchor: Equatable, Sendable {
 
     /// The body of the encoded certificate, after its signature is verified over the received bytes.
     private func verifiedBody(
-        of encoded: Bytes, signer: VerifyingKey, _ which: String
+        of encoded: Bytes, signer: VerifyingKey, _ which: String, memo: IssuerMemo? = nil
     ) throws(IdentityError) -> CertificateBody {
         guard encoded.count <= Certificate.maxBytes else { throw .certificate("the \(which) certificate is too long") }
         let body: CertificateBody
@@ -112,7 +112,10 @@ package struct Anchor: Equatable, Sendable {
             guard certificate.issuerKeyID == KeyID.of(signer) else {
                 throw IdentityError.certificate("the \(which) certificate is signed by another key")
             }
-            try signer.verify(certificate.signature, of: certificate.body, prefix: Certificate.prefix)
+            func verify() throws {
+                try signer.verify(certificate.signature, of: certificate.body, prefix: Certificate.prefix)
+            }
+            if let memo { try memo.verifyOnce(encoded, by: signer, verify) } else { try verify() }
             body = try CertificateBody.decode(certificate.body)
             guard body.encoded() == certificate.body else {
                 throw IdentityError.certificate("the \(which) certificate's body is not canonical")

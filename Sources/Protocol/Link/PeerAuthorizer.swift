@@ -100,8 +100,10 @@ package struct PeerAuthorizer {
     package func anchor(_ table: some NodeTable) -> Anchor { Anchor(own).extended(by: table.tableRoots) }
 
     /// Checks the signatures of a dialler's chain: most of an authorization's work, and none that needs the table.
-    package static func checkChain(of payload: InitiatorPayload, _ anchor: Anchor, at time: Timestamp) -> Chain {
-        checkChain(payload.certificate, payload.issuer, anchor.extended(by: payload.roots), at: time)
+    package static func checkChain(
+        of payload: InitiatorPayload, _ anchor: Anchor, at time: Timestamp, memo: IssuerMemo? = nil
+    ) -> Chain {
+        checkChain(payload.certificate, payload.issuer, anchor.extended(by: payload.roots), at: time, memo: memo)
     }
 
     /// Authorizes a node that dialled this manager with the link ticket `ticket`.
@@ -166,9 +168,12 @@ package struct PeerAuthorizer {
 // MARK: - Rules
 
 extension PeerAuthorizer {
-    private static func checkChain(_ certificate: Bytes, _ issuer: Bytes, _ anchor: Anchor, at time: Timestamp) -> Chain
-    {
-        Result { () throws(IdentityError) in try anchor.checkChain(certificate: certificate, issuer: issuer, at: time) }
+    private static func checkChain(
+        _ certificate: Bytes, _ issuer: Bytes, _ anchor: Anchor, at time: Timestamp, memo: IssuerMemo? = nil
+    ) -> Chain {
+        Result { () throws(IdentityError) in
+            try anchor.checkChain(certificate: certificate, issuer: issuer, at: time, memo: memo)
+        }
     }
 
     /// Applies `rules` to the node that a checked chain certifies.
