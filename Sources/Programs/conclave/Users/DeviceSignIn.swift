@@ -39,13 +39,8 @@ struct DeviceSignIn {
             "To sign in as \(user), open this page in any browser, and confirm the code \(grant.userCode):")
         session.printNote("    \(grant.page)")
         let token = try awaitToken(of: grant, at: tokenAddress)
-        guard token.utf8.count <= StoreLimits.tokenBytes else {
-            throw Failure(
-                .invalid, "the provider's token is too long",
-                why: "it has \(token.utf8.count) bytes, and the limit is \(StoreLimits.tokenBytes)",
-                try: "ask an administrator to have the provider list fewer groups in it")
-        }
-        return SecretBox(SecretBytes(copying: Bytes(utf8: token)))
+        return try SecretBox.ofToken(
+            token, from: "the provider", ifTooLong: "ask an administrator to have the provider list fewer groups in it")
     }
 
     private func awaitToken(of grant: DeviceGrant, at address: String) throws(Failure) -> String {

@@ -11,13 +11,8 @@ enum JobToken {
     static func fetch(for cluster: ClusterID) throws(Failure) -> SecretBox {
         let given = environmentVariable(variable)?.filter { !$0.isWhitespace } ?? ""
         let token = given.isEmpty ? try askGitHub(for: cluster.audience) : given
-        guard token.utf8.count <= StoreLimits.tokenBytes else {
-            throw Failure(
-                .invalid, "the job's token is too long",
-                why: "it has \(token.utf8.count) bytes, and the limit is \(StoreLimits.tokenBytes)",
-                try: "check that \(variable) has nothing but the token")
-        }
-        return SecretBox(SecretBytes(copying: Bytes(utf8: token)))
+        return try SecretBox.ofToken(
+            token, from: "the job", ifTooLong: "check that \(variable) has nothing but the token")
     }
 
     private static func askGitHub(for audience: String) throws(Failure) -> String {
