@@ -40,6 +40,15 @@ func `a duration is read and printed as Go does`(text: String, nanoseconds: Int6
     #expect(Moments.duration(nanoseconds) == printed)
 }
 
+@Test func `whole days count as a duration only where they are asked for`() throws {
+    #expect(try Moments.read(durationOrDays: "14d") == Moments.read(duration: "336h"))
+    #expect(try Moments.read(durationOrDays: "1m30s") == 90_000_000_000)
+    #expect(throws: TextError.self) { try Moments.read(duration: "14d") }
+    for text in ["d", "-1d", "1.5d", "65536d"] {
+        #expect(throws: TextError.self) { try Moments.read(durationOrDays: text) }
+    }
+}
+
 @Test(arguments: ["", "-", "5", "s", "1.2.3s", "1x", "99999999999h", ".s"])
 func `a wrong duration is refused`(text: String) {
     #expect(throws: TextError.self) { try Moments.read(duration: text) }

@@ -68,6 +68,12 @@ package enum Moments {
         return sign + text
     }
 
+    /// Nanoseconds of a duration in Go's form, or of a whole number of days, such as `90d`, which that form lacks.
+    package static func read(durationOrDays text: String) throws(TextError) -> Int64 {
+        guard text.hasSuffix("d"), let days = UInt16(text.dropLast()) else { return try read(duration: text) }
+        return Int64(days) * 86_400_000_000_000
+    }
+
     /// Nanoseconds of a duration in Go's form: `1h30m`, `-5s`, `1.5s`, `0`.
     package static func read(duration text: String) throws(TextError) -> Int64 {
         let failure = TextError.invalid("invalid duration \"\(text.printable)\"")

@@ -91,7 +91,9 @@ struct Section {
         readScalar(key, "a duration such as 1m30s, not below 1ms") { text in
             // Only zero may omit the unit.
             guard text != "0" else { return 0 }
-            guard let time = (try? Moments.read(duration: text)).flatMap({ UInt64(exactly: $0) }) else { return nil }
+            guard let time = (try? Moments.read(durationOrDays: text)).flatMap({ UInt64(exactly: $0) }) else {
+                return nil
+            }
             return time == 0 || time >= 1_000_000 ? time / 1_000_000 : nil
         }
     }

@@ -17,8 +17,7 @@ package struct ServiceIdentity {
 
     /// `nil`: the text is not of `lifetimeForm`.
     package static func seconds(ofLifetime text: String) -> UInt64? {
-        let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { "\(Int($0) * 24)h" } : nil
-        let seconds = (try? Moments.read(duration: days ?? text)).map { UInt64(clamping: $0 / 1_000_000_000) } ?? 0
+        let seconds = (try? Moments.read(durationOrDays: text)).map { UInt64(clamping: $0 / 1_000_000_000) } ?? 0
         return IdentityContract.lifetimeSeconds.contains(seconds) ? seconds : nil
     }
 

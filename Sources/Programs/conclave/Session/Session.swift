@@ -133,7 +133,7 @@ final class Session {
     /// The duration of an option in milliseconds, rounded up, never negative.
     func milliseconds(_ name: String) throws(Failure) -> UInt64? {
         guard let text = parsed.text(name) else { return nil }
-        guard let nanoseconds = try? Moments.read(duration: text), nanoseconds >= 0 else {
+        guard let nanoseconds = try? Moments.read(durationOrDays: text), nanoseconds >= 0 else {
             throw invalid(text, name, "give a duration with its unit, such as 500ms, 5s or 1h30m")
         }
         return (UInt64(nanoseconds) + 999_999) / 1_000_000
@@ -147,8 +147,7 @@ final class Session {
 
     /// The time that `text`, in the option `name`, gives as a timestamp or an age.
     func moment(_ text: String, of name: String) throws(Failure) -> Timestamp {
-        let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { "\(Int($0) * 24)h" } : nil
-        if let ago = try? Moments.read(duration: days ?? text) {
+        if let ago = try? Moments.read(durationOrDays: text) {
             return Timestamp(rawValue: UInt64(clamping: now - ago))
         }
         // A date alone begins at midnight, UTC.
@@ -163,8 +162,7 @@ final class Session {
     /// The time of `--expires`, given as a date, a time or a duration; `nil`: not given.
     func expiryOption() throws(Failure) -> Timestamp? {
         guard let text = parsed.text("expires") else { return nil }
-        let days = text.hasSuffix("d") ? UInt16(text.dropLast()).map { Int64($0) * 86_400_000_000_000 } : nil
-        let life = days ?? (try? Moments.read(duration: text))
+        let life = try? Moments.read(durationOrDays: text)
         let end =
             life.map { now.addingReportingOverflow($0).partialValue }
             ?? (try? Moments.read(timestamp: text.count == 10 ? text + "T00:00:00Z" : text))
