@@ -12,11 +12,12 @@ import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from deploys import WORKS, compare_deploys
-from figures import spread
+from figures import alternate, spread
 from network import Rig
 
 PROGRAMS = Path(os.environ.get("CONCLAVE_BIN", ""))
@@ -76,13 +77,13 @@ def write_to_etcd(work: str, flags: list[str]) -> dict[str, int]:
 
 def compare_writes(case: Case, rounds: int, seconds: int) -> None:
     flags = f"--clients {case.clients} --bytes {case.size} --keys {case.keys} --seconds {seconds}".split()
-    sides = [write_to_conclave, write_to_etcd]
-    orders = [(-1) ** number for number in range(rounds)]
-    pairs = [[write(case.work, flags) for write in sides[::order]][::order] for order in orders]
+    sides = alternate(rounds, [partial(write, case.work, flags) for write in (write_to_conclave, write_to_etcd)])
+    with_snapshot = sum(figures["snapshot"] for figures in sides[0])
     print(f"\n{case.work} of {case.size} B, {case.clients} clients, {rounds} rounds of {seconds} s")
+    print(f"Conclave's leader has finished a snapshot in {with_snapshot} of them")
     print(f"{'':<12}{'Conclave':>30}{'etcd':>30}{'ratio':>24}")
     for key, title in FIGURES.items():
-        ours, theirs = ([float(pair[side][key]) for pair in pairs] for side in (0, 1))
+        ours, theirs = ([float(figures[key]) for figures in side] for side in sides)
         ratios = [own / max(1, other) for own, other in zip(ours, theirs)]
         print(f"{title:<12}{spread(ours):>30}{spread(theirs):>30}{spread(ratios, 2):>24}", flush=True)
 
@@ -213,7 +214,7 @@ def main() -> None:
     parser.add_argument("--bytes", type=int, default=1024, help="of a value in updates and creations (default 1024)")
     parser.add_argument("--rounds", type=int, default=3, help="of each measurement (default 3)")
     parser.add_argument("--work", nargs="+", choices=WORKS, default=list(WORKS), help="of deploy (default all)")
-    parser.add_argument("--seconds", type=int, default=10, help="of a round (default 10)")
+    parser.add_argument("--seconds", type=int, default=20, help="of a round (default 20)")
     parser.add_argument("--losses", type=int, help="of each of the three kinds (default 67; beside swarm 3)")
     options = parser.parse_args()
     if options.losses is None:

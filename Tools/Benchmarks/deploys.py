@@ -13,7 +13,7 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from figures import spread
+from figures import alternate, spread
 from gateway import Client
 from network import FIRST, Rig
 
@@ -113,15 +113,6 @@ def booted_sides(pulls: bool) -> Iterator[list[Side]]:
         for side in sides:
             side.run("$c network create --driver overlay net")
         yield sides
-
-
-def alternate(rounds: int, works: list[Callable[[], list[float]]]) -> list[list[list[float]]]:
-    """Each work's figures by round. The order turns round in every round."""
-    results: list[list[list[float]]] = [[] for _ in works]
-    for number in range(rounds):
-        for index in range(len(works))[:: (-1) ** number]:
-            results[index].append(works[index]())
-    return results
 
 
 def print_row(title: str, ours: list[list[float]], theirs: list[list[float]], index: int = 0) -> None:

@@ -6,7 +6,8 @@ import Wire
 
 /// One round of `Tools/bench --beside etcd`: closed-loop writes at the leader of a new cluster, as a line of JSON.
 ///
-/// `etcd/load.go` does the same to etcd, and prints the same fields.
+/// `etcd/load.go` does the same to etcd, and prints the same fields but the last, which tells whether a snapshot was
+/// finished meanwhile.
 struct Writes {
     var bench: Bench
 
@@ -21,6 +22,7 @@ struct Writes {
                 let load = try Load(cluster, leader, clients: clients, asking: isUpdate ? update() : create)
                 load.begin()
                 cluster.pause(.milliseconds(500))
+                let earlierSnapshot = try cluster.status(leader).snapshot
                 var result = try load.measure { () throws(Failure) in cluster.pause(.seconds(bench.seconds)) }
                 try load.end()
                 guard result.failures == 0 else {
@@ -32,6 +34,7 @@ struct Writes {
                     ("p50_us", result.latencies.quantile(0.5) / 1000),
                     ("p99_us", result.latencies.quantile(0.99) / 1000), ("cpu_us", result.daemons / count / 1000),
                     ("client_us", result.own / count / 1000),
+                    ("snapshot", try cluster.status(leader).snapshot > earlierSnapshot ? 1 : 0),
                 ]
                 Show.print("{" + fields.map { "\"\($0)\": \($1)" }.joined(separator: ", ") + "}")
             }
