@@ -83,6 +83,8 @@ signing_key() {
         awk -F : '$1 == "fpr" && previous == "sec" { print $10 } { previous = $1 }') || true
     [ -n "$found" ] || fail "gpg has no secret key $1; see gpg --list-secret-keys"
     [ "$(echo "$found" | wc -l)" -eq 1 ] || fail "gpg has several secret keys for $1; give the fingerprint of one"
+    ! gpg --batch --with-colons --list-secret-keys "$found" 2>/dev/null | grep -E '^sec:[er]:' >/dev/null ||
+        fail "the key $1 has expired or was revoked; extend it with gpg --quick-set-expire, or use another"
     echo "$found"
 }
 
