@@ -10,16 +10,21 @@ final class SnapshotReceiver: @unchecked Sendable {
     private let files: LogFolder
     private let identity: LogIdentity
     private let keys: LogKeys
+    private let level: UInt32
     private let random: SecureGenerator
     private var writer: SnapshotWriter?
     /// The snapshot's state; set with the last portion.
     private(set) var store: ReplicatedStore?
 
-    init(_ mark: SnapshotMark, files: LogFolder, identity: LogIdentity, keys: LogKeys, random: SecureGenerator) {
+    init(
+        _ mark: SnapshotMark, files: LogFolder, identity: LogIdentity, keys: LogKeys, level: UInt32,
+        random: SecureGenerator
+    ) {
         self.mark = mark
         self.files = files
         self.identity = identity
         self.keys = keys
+        self.level = level
         self.random = random
     }
 
@@ -42,7 +47,7 @@ final class SnapshotReceiver: @unchecked Sendable {
     private func openedWriter() throws(LogError) -> SnapshotWriter {
         if let writer { return writer }
         try files.recreateFolder()
-        let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: mark, random: random)
+        let writer = try SnapshotWriter(files, identity: identity, keys: keys, head: mark, level: level, random: random)
         self.writer = writer
         return writer
     }

@@ -175,7 +175,7 @@ package final class SnapshotTransfers {
             receiver
             ?? SnapshotReceiver(
                 mark, files: member.snapshots, identity: member.identity, keys: member.keys.withoutOlder,
-                random: member.environment.makeGenerator())
+                level: member.store.level, random: member.environment.makeGenerator())
         self.receiver = receiver
         member.snapshotting.submit(
             { receiver.appendChunk(chunk) },
