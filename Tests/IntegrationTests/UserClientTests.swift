@@ -41,6 +41,17 @@ struct UserClientTests {
         let tooLarge = try host.run(1, "echo | cat value - | \(put)")
         #expect(tooLarge.code == 1 && tooLarge.output.contains("less than 512000 bytes"), "\(tooLarge.all)")
 
+        let farTooLarge = try host.run(1, "cat value value | \(put)")
+        #expect(farTooLarge.output.contains("ReplaceSecret.value"), "\(farTooLarge.all)")
+        #expect(farTooLarge.output.contains("a value may have 511999 bytes"), "\(farTooLarge.all)")
+
+        // A refused login leaves no key behind, and a wrong file is named.
+        let again = try host.run(1, "python3 proto/example/client.py login second.key <invitation")
+        #expect(again.output.hasPrefix("client.py: "), "\(again.all)")
+        #expect(try host.run(1, "test -e second.key").code == 1)
+        let wrong = try host.run(1, "echo x | python3 proto/example/client.py put invitation shop_key")
+        #expect(wrong.output == "client.py: invitation is not a key file of this program\n", "\(wrong.all)")
+
         try cluster.must("m1", "swarm", "ca", "--rotate")
         #expect(try host.must(1, "echo new | \(put)") == "shop_key is at version 2\n")
     }

@@ -20,6 +20,7 @@ from typing import Any
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from google.protobuf import descriptor_pb2, message_factory
+from google.protobuf.message import DecodeError
 from noise.connection import Keypair, NoiseConnection
 
 GOODBYE, PING, PONG, REQUEST = 2, 3, 4, 64  # FrameType
@@ -226,13 +227,26 @@ def log_in(path: str) -> None:
     # The key is saved first, since the invitation works only once.
     with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
         file.write(context.SerializeToString())
-    with contextlib.closing(Channel(context)) as channel:
-        channel.ask(log_in={"proof": proof, "note": "example"})
+    try:
+        with contextlib.closing(Channel(context)) as channel:
+            channel.ask(log_in={"proof": proof, "note": "example"})
+    except (Refused, ValueError, ConnectionRefusedError):
+        # After any other error, the manager may have stored the key.
+        os.remove(path)
+        raise
     print(f"logged in as {context.user}")
 
 
+def read_key(path: str) -> Any:
+    with contextlib.suppress(DecodeError):
+        context = decode("UserContext", pathlib.Path(path).read_bytes())
+        if context.addresses and len(context.secret) == 32:
+            return context
+    raise ValueError(f"{path} is not a key file of this program")
+
+
 def put_secret(path: str, name: str) -> None:
-    context = decode("UserContext", pathlib.Path(path).read_bytes())
+    context = read_key(path)
     value = sys.stdin.buffer.read()
     with contextlib.closing(Channel(context)) as channel:
         try:

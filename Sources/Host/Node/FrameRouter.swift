@@ -97,13 +97,18 @@ struct FrameRouter {
 
     private func routeRequest(_ frame: FramedMessage, from channelEnd: ChannelEnd) {
         // The frame may hold a value or a token in the clear.
-        switch (try? Request.decode(wiping: frame.body), daemon) {
-        case (let request?, let daemon?): daemon.receiveRequest(request, on: frame.stream, from: channelEnd)
-        case (let request?, nil): manager?.receiveRequest(request, on: frame.stream, from: channelEnd)
-        case (nil, _?): channelEnd.failStream(.malformedRequest, stream: frame.stream)
-        // A forwarding manager waits for a reply, and would not notice a failure frame.
-        case (nil, nil):
-            if manager != nil { channelEnd.sendReply(Reply(failure: .malformedRequest), stream: frame.stream) }
+        let request: Request
+        do throws(WireError) { request = try Request.decode(wiping: frame.body) } catch {
+            let failure = Failure(undecodedRequest: error)
+            if daemon != nil { return channelEnd.failStream(failure, stream: frame.stream) }
+            // A forwarding manager waits for a reply, and would not notice a failure frame.
+            if manager != nil { channelEnd.sendReply(Reply(failure: failure), stream: frame.stream) }
+            return
+        }
+        if let daemon {
+            daemon.receiveRequest(request, on: frame.stream, from: channelEnd)
+        } else {
+            manager?.receiveRequest(request, on: frame.stream, from: channelEnd)
         }
     }
 
@@ -153,4 +158,13 @@ struct FrameRouter {
 
 extension Failure {
     fileprivate static let malformedRequest = Failure(.invalid, "the request is malformed")
+
+    fileprivate init(undecodedRequest error: WireError) {
+        self = .malformedRequest
+        why = "\(error)"
+        guard error.reason == .tooLarge else { return }
+        why +=
+            "; a value may have \(StoreLimits.secretBytes - 1) bytes, all lists \(Limits.elements) elements, "
+            + "and a message's unknown fields \(Limits.unknownBytes) bytes"
+    }
 }
