@@ -16,7 +16,7 @@ import Wire
         let calls = Mutex<[String]>([])
 
         func mountTwice(selinux: String) throws -> [String] {
-            let mounter = MemoryMounter(selinux: selinux) { [self] type, _, _, options in
+            let mounter = MemoryMounter(label: ContainerLabel(selinux: selinux, creationFile: "")) { [self] type, _, _, options in
                 calls.withLock { $0.append("\(type) \(options)") }
                 return options.hasSuffix("noswap") ? EINVAL : 0
             }
@@ -37,6 +37,15 @@ import Wire
         let calls = try OldKernel().mountTwice(selinux: scratch.path)
         let labelled = calls.filter { $0.contains(#",context="system_u:object_r:container_file_t:s0""#) }
         #expect(labelled.count == 3)
+    }
+
+    @Test func `under SELinux a folder is made with a container's label, and later files without it`() {
+        let label = ContainerLabel(selinux: scratch.path, creationFile: "\(scratch.path)/fscreate")
+        scratch.write("fscreate", "")
+        #expect(label.labelling { SmallFile.text(label.creationFile) } == "")
+        scratch.write("context", "")
+        #expect(label.labelling { SmallFile.text(label.creationFile) } == "system_u:object_r:container_file_t:s0\0")
+        #expect(SmallFile.text(label.creationFile)?.hasPrefix("\n") == true)
     }
 
     @Test func `a container's own scope loses its swap space, and systemd is told`() {

@@ -7,23 +7,20 @@ final class MemoryMounter: Sendable {
     /// The system call; it returns 0 or the error's number.
     typealias Call = @Sendable (_ type: String, _ folder: String, _ flags: UInt, _ options: String) -> Int32
 
-    static let ofHost = MemoryMounter(selinux: "/sys/fs/selinux") { type, folder, flags, options in
+    static let ofHost = MemoryMounter(label: .ofHost) { type, folder, flags, options in
         unsafe options.withCString { unsafe Glibc.mount(type, folder, type, flags, $0) == 0 ? 0 : errno }
     }
 
     /// Enough for three generations with the maximum number of files, each at the maximum depth.
     private static let maxInodes = 131_072
-    /// SELinux lets a container open files of this type, whatever its categories; it does not those of a plain tmpfs.
-    private static let containerLabel = "system_u:object_r:container_file_t:s0"
 
-    private let selinux: String
+    private let label: ContainerLabel
     private let call: Call
     /// A kernel before 6.4 logs an error, also on the console, whenever it is asked for `noswap`.
     private let lacksNoswap = Atomic(false)
 
-    /// - Parameter selinux: the folder at which SELinux has its file system, if it is on.
-    init(selinux: String, call: @escaping Call) {
-        self.selinux = selinux
+    init(label: ContainerLabel, call: @escaping Call) {
+        self.label = label
         self.call = call
     }
 
@@ -31,7 +28,7 @@ final class MemoryMounter: Sendable {
         at folder: String, capacity: Int, demand: SecretsFileSystem.Demand, allowsPrograms: Bool
     ) throws(RunnerError) -> MemoryMount.Kind {
         let flags = UInt(2 | 4 | (allowsPrograms ? 0 : 8))  // MS_NOSUID, MS_NODEV, MS_NOEXEC
-        let common = "mode=0755" + (knowsContainerLabel ? ",context=\"\(Self.containerLabel)\"" : "")
+        let common = "mode=0755" + (label.isKnown ? ",context=\"\(ContainerLabel.text)\"" : "")
         let sized = "\(common),size=\(capacity),nr_inodes=\(Self.maxInodes)"
         let locked = lacksNoswap.load(ordering: .relaxed) ? EINVAL : call("tmpfs", folder, flags, "\(sized),noswap")
         if locked == 0 { return .locked }
@@ -45,13 +42,5 @@ final class MemoryMounter: Sendable {
         let plain = call("tmpfs", folder, flags, sized)
         guard plain == 0 else { throw .system("mount tmpfs at \(folder)", plain) }
         return .plain
-    }
-
-    /// Asked at each mount: the policy gets the type when an engine is installed. The kernel refuses an unknown label.
-    private var knowsContainerLabel: Bool {
-        let file = unsafe Glibc.open("\(selinux)/context", O_RDWR | O_CLOEXEC)
-        guard file >= 0 else { return false }
-        defer { close(file) }
-        return unsafe write(file, Self.containerLabel, Self.containerLabel.utf8.count + 1) > 0
     }
 }

@@ -12,7 +12,8 @@ package enum TasksFolder {
 
     /// Creates `folder` and marks it unbindable; a second call changes nothing.
     package static func open(_ folder: String) throws(RunnerError) {
-        guard unsafe mkdir(folder, 0o700) == 0 || errno == EEXIST else { throw .system("make \(folder)", errno) }
+        let code = ContainerLabel.ofHost.labelling { unsafe mkdir(folder, 0o700) == 0 ? 0 : errno }
+        guard code == 0 || code == EEXIST else { throw .system("make \(folder)", code) }
         guard unsafe chmod(folder, 0o700) == 0 else { throw .system("chmod \(folder)", errno) }
         if MountTable.current()?.last(at: folder) == nil {
             guard unsafe mount(folder, folder, nil, bind, nil) == 0 else { throw .system("bind \(folder)", errno) }
