@@ -148,7 +148,9 @@ import Wire
         var desk = Desk()
         #expect(
             desk.refusal(.putService("web", secrets: ["a"]))
-                == Failure(.notFound, "secret not found: a", try: "conclave secret ls"))
+                == Failure(
+                    .notFound, "secret not found: a",
+                    try: "conclave secret create a FILE, or look for it with conclave secret ls"))
         #expect(
             desk.refusal(.putService("web", secrets: ["a", "b"]))?.message == "secrets not found: a, b")
         #expect(desk.refusal(.putService("web", configs: ["c"]))?.message == "config not found: c")

@@ -61,7 +61,9 @@ package enum ReferenceRules {
         let list = names.joined(separator: ", ")
         return Failure(
             .notFound, names.count == 1 ? "\(kind) not found: \(list)" : "\(kind)s not found: \(list)",
-            try: "conclave \(kind) ls")
+            try:
+                "conclave \(kind) create \(names.count == 1 ? list.shellWord : "NAME") FILE, or look for it with conclave \(kind) ls"
+        )
     }
 }
 

@@ -124,7 +124,7 @@ extension Caveats {
         case .network
         where allowance.value != "bridge" && (try? store.findNetwork(allowance.value)) == nil
             && store.networkReach.nodeWithEngineNetwork(allowance.value) == nil:
-            return "there is no network \(name) yet; the stack may create it"
+            return "there is no network \(name) yet; the stack may create it, but if anybody else does, allow it again"
         case .volume where store.leadsElsewhere(Wildcard(allowance.value)):
             return "a node has volume \(name) with a driver or options, so the stack gets whatever those lead to"
         case .bind:
