@@ -169,8 +169,10 @@ struct FirstHourTests {
         let table = try hosts.must(1, "script -qec 'stty cols 80 rows 24; conclave service ps \(name)' /dev/null")
             .split(whereSeparator: \.isNewline)
         #expect(table.allSatisfy { $0.count <= 80 }, "\(table)")
-        #expect(table[1].contains(/a-service.*….*table\.1/), "\(table)")
-        let error = table.dropFirst(2).prefix { !$0.hasPrefix("cause:") }.flatMap { $0.split(separator: " ") }.joined(
+        #expect(table[1].contains("\(name).1"), "\(table)")
+        let error = table.drop { !$0.contains("ERROR: ") }.prefix { !$0.hasPrefix("cause:") }.flatMap {
+            $0.split(separator: " ")
+        }.joined(
             separator: " ")
         #expect(
             error.hasPrefix("ERROR: \"the program was not found") && error.hasSuffix("for example to /srv\""),

@@ -31,12 +31,12 @@ private let tasks: Table = {
     return table
 }()
 
-private let fits: [Table.Fit] = [.cut(12), .keepingEnd(8), .cut(8), .cut(8), .cut(10), .below, .cut(8)]
+private let fits: [Table.Fit] = [.ordinary, .name, .ordinary, .ordinary, .ordinary, .below, .ordinary]
 
 @Test func `a wide terminal shows a table exactly as a file does`() {
     #expect(tasks.text(fitting: 120, fits) == tasks.text)
-    #expect(Table(["ID", "NAME"]).text(fitting: 80, [.cut(1), .cut(1)]) == "ID        NAME\n")
-    #expect(Table(["ID", "NAME"]).text(fitting: 10, [.cut(1), .cut(1)]) == "ID  NAME\n")
+    #expect(Table(["ID", "NAME"]).text(fitting: 80, [.ordinary, .ordinary]) == "ID        NAME\n")
+    #expect(Table(["ID", "NAME"]).text(fitting: 10, [.ordinary, .ordinary]) == "ID  NAME\n")
 }
 
 @Test func `on a narrow terminal an error moves below its row, whole, and no line is too long`() {
@@ -52,21 +52,31 @@ private let fits: [Table.Fit] = [.cut(12), .keepingEnd(8), .cut(8), .cut(8), .cu
     for width in 1...110 {
         let text = tasks.text(fitting: width, fits)
         #expect(text.split(separator: "\n").allSatisfy { String($0).displayWidth <= width }, "\(width)")
-        if width > 4 { #expect(text.filter { !$0.isWhitespace }.contains("\"task:non-zeroexit(1)\""), "\(width)") }
+        let shown = text.filter { !$0.isWhitespace }
+        let cells = ["\"task:non-zeroexit(1)\"", "29g41liamql8", "bad.1", "w2", "Shutdown", "Failed15secondsago"]
+        #expect(cells.filter { !shown.contains($0) } == [], "\(width)")
     }
 }
 
-@Test func `a dispensable column is left out before a date is cut`() {
+@Test func `a dispensable column is left out before another moves`() {
     var table = Table(["CREATED", "NEXT"])
     table.append(["2 days ago", "2027-01-30"])
-    #expect(table.text(fitting: 16, [.dispensable, .cut(20)]) == "NEXT\n2027-01-30\n")
+    #expect(table.text(fitting: 16, [.dispensable, .ordinary]) == "NEXT\n2027-01-30\n")
 }
 
-@Test func `a name is cut last, and keeps its number`() {
-    var table = Table(["NAME", "STATE"])
-    table.append(["shop_frontend.12", "Running 5 seconds ago"])
-    #expect(table.text(fitting: 28, [.keepingEnd(8), .cut(8)]).hasSuffix("shop_frontend.12  Running 5…\n"))
-    #expect(table.text(fitting: 20, [.keepingEnd(8), .cut(8)]).hasSuffix("shop…nd.12  Running…\n"))
+@Test func `the widest columns move below their rows, under their whole headings, and a name stays`() {
+    var table = Table(["ID", "NAME", "CURRENT STATE", "NODE"])
+    table.append(["29g41liamql8", "shop_frontend.12", "Running 5 seconds ago", "w1"])
+    let fits: [Table.Fit] = [.ordinary, .name, .ordinary, .ordinary]
+    #expect(
+        table.text(fitting: 40, fits) == """
+            ID            NAME              NODE
+            29g41liamql8  shop_frontend.12  w1
+                CURRENT STATE: Running 5 seconds ago
+
+            """)
+    table.append(["al5midfo9ay3", String(repeating: "x", count: 60), "Failed", "w2"])
+    #expect(table.text(fitting: 60, fits).hasSuffix("xx\n    ID: al5midfo9ay3  CURRENT STATE: Failed  NODE: w2\n"))
 }
 
 @Test func `a text is truncated by columns, not by characters`() {

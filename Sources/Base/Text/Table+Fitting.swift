@@ -1,74 +1,75 @@
 // MARK: - Narrow terminals
 
 extension Table {
-    /// How a column shrinks on a narrow terminal.
+    /// What becomes of a column when a terminal is too narrow. No cell is ever cut, since people paste them into commands.
     package enum Fit: Equatable, Sendable {
-        /// Cells are cut at the end, down to this many columns.
-        case cut(Int)
-        /// Cells are cut in the middle instead: the end of `shop_web.12` distinguishes it from its neighbours.
-        case keepingEnd(Int)
-        /// Cells are never cut: they move below their rows, on as many lines as they need.
+        /// Prose: it is the first to move below its row, where it gets lines of its own.
         case below
-        /// The column is left out before any cell is cut.
+        /// The column is left out before any other moves.
         case dispensable
-
-        fileprivate var least: Int {
-            switch self {
-            case .cut(let least), .keepingEnd(let least): least
-            case .below, .dispensable: .max
-            }
-        }
+        /// The widest of these move below their rows.
+        case ordinary
+        /// It tells the rows apart, and moves last.
+        case name
     }
 
     private static let narrowGap = 2
     private static let indent = "    "
 
-    /// The table for a terminal of `width` columns, so that no line wraps; the same as `text` if that fits.
+    /// The table for a terminal of `width` columns, so that no line is too long; the same as `text` if that fits.
     ///
-    /// In this order, and only as far as needed: shorten headings to their first word, narrow the gaps and drop empty
-    /// columns; move cells below their rows; leave dispensable columns out; cut cells, from the last column to the first
-    /// and names last; cut whole lines.
+    /// Headings are shortened to their first word, gaps are narrowed and empty columns are dropped. If that is not enough,
+    /// columns give way in the order of `Fit`'s cases.
     package func text(fitting width: Int, _ fits: [Fit]) -> String {
         precondition(fits.count == header.count, "\(fits.count) fits for \(header.count) columns")
         let text = text
         guard text.split(separator: "\n").contains(where: { String($0).displayWidth > width }) else { return text }
         let lines = ([header.map { String($0.prefix { $0 != " " }) }] + rows).map { $0.map(\.printable) }
-        var widths = header.indices.map { column in lines.map { $0[column].displayWidth }.max() ?? 0 }
-        var kept = header.indices.filter { column in rows.isEmpty || rows.contains { !$0[column].isEmpty } }
-        func excess() -> Int { kept.map { widths[$0] + Self.narrowGap }.reduce(-Self.narrowGap, +) - width }
-        let moved = excess() > 0 ? kept.filter { fits[$0] == .below } : []
-        kept.removeAll(where: moved.contains)
-        while excess() > 0, let last = kept.lastIndex(where: { fits[$0] == .dispensable }) { kept.remove(at: last) }
-        let names = kept.filter { if case .keepingEnd = fits[$0] { true } else { false } }
-        for column in kept.reversed().filter({ !names.contains($0) }) + names {
-            widths[column] -= max(0, min(excess(), widths[column] - fits[column].least))
-        }
+        let widths = header.indices.map { column in lines.map { $0[column].displayWidth }.max() ?? 0 }
+        let (kept, moved) = arrangeColumns(widths, fits, within: width)
         var output: [String] = []
         for (index, line) in lines.enumerated() {
-            var row = ""
-            for column in kept {
-                let cell = line[column]
-                let room = widths[column]
-                let cut = names.contains(column) ? cell.shortened(toColumns: room) : cell.truncated(toColumns: room)
-                row += cut + String(repeating: " ", count: room - cut.displayWidth + Self.narrowGap)
-            }
+            var row = kept.map { line[$0] + Self.spaces(widths[$0] - line[$0].displayWidth + Self.narrowGap) }.joined()
             while row.last == " " { row.removeLast() }
-            output.append(row)
-            for column in moved where index > 0 && !line[column].isEmpty {
-                let note = "\(lines[0][column]): \(line[column])"
-                output += Wrap.lines(note, width: width - Self.indent.count).map { Self.indent + $0 }
+            output += row.displayWidth > width ? Wrap.lines(row, width: width) : [row]
+            guard index > 0 else { continue }
+            let notes = moved.filter { !line[$0].isEmpty }.map { (fit: fits[$0], text: "\(header[$0]): \(line[$0])") }
+            let indent = width > 2 * Self.indent.count ? Self.indent : ""
+            output += Self.lines(of: notes, width: width - indent.count).map { indent + $0 }
+        }
+        return output.map { $0 + "\n" }.joined()
+    }
+
+    /// The columns that stay in the rows, of which there is at least one, and those that go below them.
+    private func arrangeColumns(_ widths: [Int], _ fits: [Fit], within width: Int) -> (kept: [Int], moved: [Int]) {
+        var kept = header.indices.filter { column in rows.isEmpty || rows.contains { !$0[column].isEmpty } }
+        var isTooWide: Bool {
+            kept.count > 1 && kept.map { widths[$0] + Self.narrowGap }.reduce(0, +) - Self.narrowGap > width
+        }
+        var moved = isTooWide ? kept.filter { fits[$0] == .below }.suffix(kept.count - 1).map(\.self) : []
+        kept.removeAll(where: moved.contains)
+        while isTooWide, let last = kept.lastIndex(where: { fits[$0] == .dispensable }) { kept.remove(at: last) }
+        while isTooWide {
+            let widest = kept.reversed().filter { fits[$0] != .name }.max { widths[$0] < widths[$1] }
+            let column = widest ?? kept[kept.count - 1]
+            kept.removeAll { $0 == column }
+            moved.append(column)
+        }
+        return (kept, moved.sorted())
+    }
+
+    /// Short notes share a line, and prose follows them.
+    private static func lines(of notes: [(fit: Fit, text: String)], width: Int) -> [String] {
+        var shared: [String] = []
+        for note in notes where note.fit != .below {
+            if let last = shared.last, last.displayWidth + narrowGap + note.text.displayWidth <= width {
+                shared[shared.count - 1] += spaces(narrowGap) + note.text
+            } else {
+                shared += Wrap.lines(note.text, width: width)
             }
         }
-        return output.map { $0.truncated(toColumns: width) + "\n" }.joined()
+        return shared + notes.filter { $0.fit == .below }.flatMap { Wrap.lines($0.text, width: width) }
     }
-}
 
-extension String {
-    /// At most `count` columns, with an ellipsis in the middle.
-    fileprivate func shortened(toColumns count: Int) -> String {
-        guard displayWidth > count else { return self }
-        var end = suffix(count / 2)
-        while String(end).displayWidth > count / 2 { end.removeFirst() }
-        return truncated(toColumns: count - String(end).displayWidth) + end
-    }
+    private static func spaces(_ count: Int) -> String { String(repeating: " ", count: count) }
 }

@@ -129,8 +129,8 @@ extension Plan {
         if let host = first(where: \.isLocked) {
             guard hasUnlockKey, host.isManager else {
                 return .wait(
-                    "\(host.name) to be unlocked, by its peers or with the unlock key; if its node was removed, purge its package"
-                )
+                    "\(host.name) to be unlocked by its peers; if all managers are locked, name the key's file with --unlock-file, "
+                        + "or as unlock-key in the hosts file; if its node was removed, purge its package")
             }
             return .unlock(host)
         }

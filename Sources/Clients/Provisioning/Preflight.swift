@@ -72,7 +72,8 @@ package struct Preflight {
     }
 
     /// A row for each host, in which `!` marks a failure and `?` a warning; then a line for each of those.
-    package var report: String {
+    /// - Parameter width: of the terminal; `nil`: each row and each advice is one line.
+    package func report(width: Int?) -> String {
         let all = file.hosts.map { (host: $0, checks: checks(of: $0)) }
         let names = all.map(\.checks).max { $0.count < $1.count }?.map(\.name) ?? []
         var table = Table(["NAME"] + names.map { $0.uppercased() })
@@ -81,10 +82,13 @@ package struct Preflight {
             let cells = checks.map { $0.result + ($0.verdict == .ok ? "" : $0.verdict == .failed ? " !" : " ?") }
             table.append([host.name] + cells + Array(repeating: "", count: names.count - cells.count))
             lines += checks.filter { $0.verdict != .ok }.map {
-                "\($0.verdict == .failed ? "!" : "?") \(host.name): \($0.advice)\n"
+                "\($0.verdict == .failed ? "!" : "?") \(host.name): \($0.advice)"
             }
         }
-        return table.text + (lines.isEmpty ? "" : "\n" + lines.joined())
+        let fits = [Table.Fit.name] + names.map { _ in .ordinary }
+        let advice = lines.flatMap { line in width.map { Wrap.lines(line, width: $0) } ?? [line] }
+        return (width.map { table.text(fitting: $0, fits) } ?? table.text)
+            + (advice.isEmpty ? "" : "\n" + advice.map { $0 + "\n" }.joined())
     }
 
     package func checks(of host: Host) -> [Check] {

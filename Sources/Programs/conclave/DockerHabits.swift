@@ -85,7 +85,8 @@ enum DockerHabits {
             ["build", "image", "images", "pull", "push", "tag", "rmi", "prune"],
             "use docker or podman; nodes pull images by themselves"
         ),
-        (["compose", "deploy", "up"], "use conclave stack deploy -c FILE NAME"),
+        (["deploy", "up"], "use conclave stack deploy -c FILE NAME"),
+        (["compose"], "use conclave stack deploy -c FILE NAME; conclave stack --help lists the other commands"),
         (["down"], "use conclave stack rm STACK, which keeps volumes; conclave stack stop STACK only stops its tasks"),
         (
             ["rollback"],

@@ -44,7 +44,7 @@ extension FuzzTarget {
                 uniqueKeysWithValues: file.hosts.map {
                     ($0, Preflight.Survey(facts, asked: 1 << 60, answered: 1 << 60))
                 })
-            _ = Preflight(file, surveys: surveys, refusals: [:]).report
+            _ = Preflight(file, surveys: surveys, refusals: [:]).report(width: 80)
             let plan = Plan(file, surveys.mapValues { HostState($0.facts) })
             for goal in [Plan.Goal.up, .upgrade(isForced: false), .remove("m1", isForced: true)] {
                 _ = plan.nextAction(to: goal)

@@ -27,7 +27,7 @@ enum GrantCommands {
         flags: [Flags.filter(["id": [], "label": [], "name": [.grants]]), Flags.listFormat, Flags.full, Flags.quiet]
     ) { session throws(Failure) in
         var listing = Listing([
-            .id, .name(), .init("Files", "FILES", .cut(16)), .init("Nodes", "NODES"), .init("Folders", "FOLDERS"),
+            .id, .name(), .init("Files", "FILES"), .init("Nodes", "NODES"), .init("Folders", "FOLDERS"),
             .init("Consumers", "CONSUMERS"),
         ])
         for shown in try listGrants(try session.filteredListRequest(), session) {
@@ -51,8 +51,8 @@ enum GrantCommands {
         arguments: several
     ) { session throws(Failure) in
         var listing = Listing([
-            .name("Grant", "GRANT"), .init("Node", "NODE"), .name("Volume", "VOLUME"), .init("State", "STATE", .whole),
-            .init("Holds", "HOLDS", .cut(16)), .init("Consumers", "CONSUMERS", .cut(16)),
+            .name("Grant", "GRANT"), .init("Node", "NODE"), .name("Volume", "VOLUME"), .init("State", "STATE"),
+            .init("Holds", "HOLDS"), .init("Consumers", "CONSUMERS"),
             .init("Error", "ERROR", .below),
         ])
         for shown in try listFolders(of: session.parsed.arguments, session) {

@@ -60,7 +60,7 @@ final class Provisioner {
         try checkWays(between: &surveys)
         architectures = surveys.mapValues { $0.facts["architecture"] }
         let preflight = Preflight(file, surveys: surveys, refusals: refusals)
-        session.printText(preflight.report + "\n")
+        session.printText(preflight.report(width: Output.columns) + "\n")
         guard preflight.isPassed else {
             throw Failure(
                 .unspecified, "the hosts are not ready, and nothing was changed",

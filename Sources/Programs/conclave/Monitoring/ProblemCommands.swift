@@ -117,9 +117,6 @@ enum ProblemCommands {
 // MARK: - Showing
 
 extension ProblemCommands {
-    /// Codes are never truncated, so that they can be typed into `problem accept`.
-    private static let codeColumn = Listing.Column("Code", "CODE", .cut(.max))
-
     /// Two lines for each problem: its warning, and then its code, severity and age.
     static func lines(of status: ClusterStatus, _ session: Session) -> [(String, String)] {
         let lines = status.problems.flatMap { problem -> [(String, String)] in
@@ -151,7 +148,7 @@ extension ProblemCommands {
 
     private static func showProblems(of status: ClusterStatus, _ session: Session) throws(Failure) {
         var listing = Listing([
-            codeColumn, .init("Severity", "SEVERITY"), .name("Object", "OBJECT"), .init("Since", "SINCE", .dispensable),
+            .name("Code", "CODE"), .init("Severity", "SEVERITY"), .name("Object", "OBJECT"), .init("Since", "SINCE"),
             .init("State", "STATE"), .init("Message", "MESSAGE", .below), .init("Advice", "TRY", .below),
         ])
         for problem in status.problems {
@@ -172,7 +169,7 @@ extension ProblemCommands {
 
     private static func showAcceptances(of status: ClusterStatus, _ session: Session) throws(Failure) {
         var listing = Listing([
-            codeColumn, .name("Object", "OBJECT"), .init("Accepted", "ACCEPTED"), .init("State", "STATE"),
+            .name("Code", "CODE"), .name("Object", "OBJECT"), .init("Accepted", "ACCEPTED"), .init("State", "STATE"),
             .init("Note", "NOTE", .below),
         ])
         for accepted in status.acceptances {

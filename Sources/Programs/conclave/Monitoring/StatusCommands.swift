@@ -171,7 +171,7 @@ enum StatusCommands {
             ])
         }
         return block(head) + "\n"
-            + Showing.table(table, [.whole, .name, .address, .below, .whole, .whole], width: width)
+            + Showing.table(table, [.ordinary, .name, .ordinary, .below, .ordinary, .ordinary], width: width)
     }
 
     /// A manager of an earlier release does not report what unlocks it.
@@ -200,7 +200,7 @@ enum StatusCommands {
             let state = member.nodeID == status.nodeID ? "This node" : member.reachable ? "Reachable" : "Unreachable"
             table.append([member.name, member.address, state, member.need])
         }
-        return "\n" + Showing.table(table, [.name, .address, .whole, .below], width: width)
+        return "\n" + Showing.table(table, [.name, .ordinary, .ordinary, .below], width: width)
     }
 
     /// `4`, or `3; level 4 waits for m2, m3`.

@@ -33,7 +33,7 @@ enum NetworkCommands {
     ) { session throws(Failure) in
         let selection = try NetworkSelection(listing: try session.filters())
         var listing = Listing([
-            .init("ID", "NETWORK ID", .cut(14)), .name(), .init("Driver", "DRIVER"), .init("Scope", "SCOPE"),
+            .init("ID", "NETWORK ID"), .name(), .init("Driver", "DRIVER"), .init("Scope", "SCOPE"),
         ])
         for shown in try listNetworks(selection.request, session) where selection.includes(shown) {
             let network = shown.network ?? Network()

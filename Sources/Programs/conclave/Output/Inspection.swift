@@ -98,7 +98,7 @@ enum Showing {
         }.joined()
     }
 
-    /// - Parameter width: the columns shrink to it as `fits` say; `nil`: every row is one whole line.
+    /// - Parameter width: the columns give way to it as `fits` say; `nil`: every row is one whole line.
     static func table(_ table: Table, _ fits: [Table.Fit], width: Int?) -> String {
         width.map { table.text(fitting: $0, fits) } ?? table.text
     }

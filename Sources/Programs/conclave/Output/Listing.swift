@@ -10,10 +10,10 @@ struct Listing {
     struct Column {
         let field: String
         let heading: String
-        /// How the column shrinks on a narrow terminal.
+        /// What becomes of the column on a narrow terminal.
         let fit: Table.Fit
 
-        init(_ field: String, _ heading: String, _ fit: Table.Fit = .cut(8)) {
+        init(_ field: String, _ heading: String, _ fit: Table.Fit = .ordinary) {
             self.field = field
             self.heading = heading
             self.fit = fit
@@ -23,8 +23,7 @@ struct Listing {
             Column(field, heading, .name)
         }
 
-        /// Short IDs are never truncated, so that they can be typed into other commands.
-        static let id = Column("ID", "ID", .cut(14))
+        static let id = Column("ID", "ID")
     }
 
     /// The table's columns.
@@ -187,15 +186,4 @@ extension Session {
         }
         return labels
     }
-}
-
-extension Table.Fit {
-    /// Names are truncated last, and in the middle, because people type them into other commands.
-    static let name = Table.Fit.keepingEnd(16)
-    /// For states, none of which is longer: a state that is cut can be mistaken for another.
-    static let whole = Table.Fit.cut(16)
-    /// For an IPv4 address with its port.
-    static let address = Table.Fit.cut(21)
-    /// For dates and times, which are useless when truncated.
-    static let date = Table.Fit.cut(20)
 }

@@ -62,7 +62,7 @@ enum RolloutCommands {
             case .rollouts(let answer)? = try session.askDaemon(.listRollouts(try session.filteredListRequest())).result
         else { throw .unexpected }
         var listing = Listing([
-            .id, .name(), .init("Versions", "VERSIONS"), .init("State", "STATE", .whole), .init("Tasks", "TASKS"),
+            .id, .name(), .init("Versions", "VERSIONS"), .init("State", "STATE"), .init("Tasks", "TASKS"),
             .init("CreatedAt", "CREATED"), .init("Message", "MESSAGE", .below),
         ])
         for shown in answer.rollouts {

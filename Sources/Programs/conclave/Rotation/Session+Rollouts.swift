@@ -64,7 +64,7 @@ extension Session {
         }
         if !preview.tasks.isEmpty {
             print("")
-            printTable(table, [.whole, .name, .name, .name, .below])
+            printTable(table, [.ordinary, .name, .name, .name, .below])
         }
         let unlisted = preview.taskCount - min(preview.taskCount, UInt64(preview.tasks.count))
         if unlisted > 0 { print("and \(unlisted) more tasks") }

@@ -58,12 +58,12 @@ struct VersionCommands: Sendable {
             let found = try find(session.parsed.arguments[0], session)
             var listing = Listing(
                 [
-                    .init("Version", "VERSION"), .init("State", "STATE", .whole), .init("Created", "CREATED"),
-                    .init("Author", "BY"), .init("Expires", "EXPIRES", .date),
+                    .init("Version", "VERSION"), .init("State", "STATE"), .init("Created", "CREATED"),
+                    .init("Author", "BY"), .init("Expires", "EXPIRES"),
                 ]
                     + (!found.object.hasCredential(found.object.completed) ? [] : [.init("Credential", "CREDENTIAL")])
                     + [.init("Note", "NOTE", .below)]
-                    + (found.object.versions.contains(where: \.exposed) ? [.init("Exposed", "EXPOSED", .whole)] : []))
+                    + (found.object.versions.contains(where: \.exposed) ? [.init("Exposed", "EXPOSED")] : []))
             for version in found.object.versions.reversed() {
                 var row = found.object.dockerMembers(of: version, current: found.current, found.rollout)
                 row["Version"] = .string("v\(version.number)")
@@ -106,7 +106,7 @@ struct VersionCommands: Sendable {
             }
             var listing = Listing([
                 .name("Service", "SERVICE"), .name("Task", "TASK"), .init("Node", "NODE"), .init("Version", "VERSION"),
-                .init("Stage", "STAGE", .whole), .init("Shown", "SHOWN"), .init("Since", "SINCE"),
+                .init("Stage", "STAGE"), .init("Shown", "SHOWN"), .init("Since", "SINCE"),
                 .init("OnChange", "ON CHANGE"), .init("Report", "REPORT", .below), .init("Read", "READ"),
             ])
             for shown in try TaskCommands.listTasks(usersRequest(found.object.name), session) {

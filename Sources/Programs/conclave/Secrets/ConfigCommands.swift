@@ -78,8 +78,8 @@ enum ConfigCommands {
             throw .unexpected
         }
         var listing = Listing([
-            .id, .name(), .init("Version", "VERSION"), .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole),
-            .init("Expires", "EXPIRES", .date), .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
+            .id, .name(), .init("Version", "VERSION"), .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT"),
+            .init("Expires", "EXPIRES"), .init("CreatedAt", "CREATED"), .init("UpdatedAt", "UPDATED"),
         ])
         for shown in answer.configs {
             let config = shown.config ?? Config()

@@ -254,13 +254,13 @@ enum SecretCommands {
         let rotated = answer.secrets.compactMap(\.secret).filter { $0.rotation != nil }
         let heads = Dictionary(rotated.map { ($0.name, $0) }) { first, _ in first }
         let times: [Listing.Column] =
-            rotated.isEmpty ? [] : [.init("LastRotation", "ROTATED"), .init("NextRotation", "NEXT", .date)]
+            rotated.isEmpty ? [] : [.init("LastRotation", "ROTATED"), .init("NextRotation", "NEXT")]
         var listing = Listing(
             [
                 .id, .name(), .init("Driver", "DRIVER"), .init("Version", "VERSION"),
-                .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT", .whole), .init("Expires", "EXPIRES", .date),
-                .init("CreatedAt", "CREATED", rotated.isEmpty ? .cut(8) : .dispensable),
-                .init("UpdatedAt", "UPDATED", rotated.isEmpty ? .cut(8) : .dispensable),
+                .init("Tasks", "TASKS"), .init("Rollout", "ROLLOUT"), .init("Expires", "EXPIRES"),
+                .init("CreatedAt", "CREATED", rotated.isEmpty ? .ordinary : .dispensable),
+                .init("UpdatedAt", "UPDATED", rotated.isEmpty ? .ordinary : .dispensable),
             ] + times)
         for shown in answer.secrets {
             let secret = shown.secret ?? Secret()

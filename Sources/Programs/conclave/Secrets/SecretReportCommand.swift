@@ -137,12 +137,12 @@ enum SecretReportCommand {
 
     private static func showTable(_ report: SecretReport, _ session: Session) throws(Failure) {
         var columns: [Listing.Column] = [
-            .name(), .init("Age", "AGE", .whole), .init("Source", "SOURCE", .below),
+            .name(), .init("Age", "AGE"), .init("Source", "SOURCE", .below),
             .init("Schedule", "SCHEDULE", .below),
-            .init("Rotated", "ROTATED", .date), .init("Verified", "VERIFIED"), .init("Opened", "OPENED"),
+            .init("Rotated", "ROTATED"), .init("Verified", "VERIFIED"), .init("Opened", "OPENED"),
             .init("Retired", "RETIRED"), .init("UsedBy", "USED BY", .below), .init("Nodes", "NODES", .below),
         ]
-        if report.secrets.contains(where: { !$0.kind.isEmpty }) { columns.insert(.init("Kind", "KIND", .whole), at: 1) }
+        if report.secrets.contains(where: { !$0.kind.isEmpty }) { columns.insert(.init("Kind", "KIND"), at: 1) }
         if report.audit != nil { columns.append(.init("Readers", "READERS", .below)) }
         var listing = Listing(columns + [.init("Findings", "FINDINGS", .below)])
         let most = session.parsed.has("no-trunc") ? Int.max : 3

@@ -36,8 +36,8 @@ enum ServiceCommands {
     /// Shows a table of services, also for `stack services`.
     static func showServices(_ request: ListObjects, _ session: Session) throws(Failure) {
         var listing = Listing([
-            .id, .name(), .init("Mode", "MODE", .cut(14)), .init("Replicas", "REPLICAS", .cut(12)),
-            .init("Image", "IMAGE", .cut(16)), .init("Ports", "PORTS"),
+            .id, .name(), .init("Mode", "MODE"), .init("Replicas", "REPLICAS"),
+            .init("Image", "IMAGE"), .init("Ports", "PORTS"),
         ])
         for shown in try listServices(request, session) {
             let service = shown.service ?? Service()

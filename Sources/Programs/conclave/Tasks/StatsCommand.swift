@@ -98,7 +98,7 @@ enum StatsCommand {
     static func listing(_ rows: [Row], full: Bool) -> Listing {
         var listing = Listing([
             .id, .name(), .init("Node", "NODE"), .init("CPUPerc", "CPU %"),
-            .init("MemUsage", "MEM USAGE / LIMIT", .cut(20)), .init("PIDs", "PIDS"),
+            .init("MemUsage", "MEM USAGE / LIMIT"), .init("PIDs", "PIDS"),
         ])
         for row in rows {
             let id = row.task.id

@@ -70,7 +70,7 @@ enum TaskListing {
         var listing = Listing(
             [
                 .id, .name(), .init("Image", "IMAGE"), .init("Node", "NODE"),
-                .init("DesiredState", "DESIRED STATE"), .init("CurrentState", "CURRENT STATE", .cut(16)),
+                .init("DesiredState", "DESIRED STATE"), .init("CurrentState", "CURRENT STATE"),
                 .init("Error", "ERROR", .below), .init("Ports", "PORTS"),
             ] + (hasFiles ? [.init("Versions", "VERSIONS")] : []))
         let isFull = session.parsed.has("no-trunc")

@@ -104,7 +104,7 @@ enum OffboardCommand {
                 each.kind, each.name.printable, (each.detail.isEmpty ? action : "\(each.detail); \(action)").printable,
             ])
         }
-        session.printTable(table, [.whole, .name, .below])
+        session.printTable(table, [.ordinary, .name, .below])
     }
 
     private static func settleChanges(_ changes: [Leftover], of name: String, _ session: Session) throws(Failure) {

@@ -68,8 +68,8 @@ enum PermitCommands {
         arguments: [Argument("USER", .any, offering: [.users])]
     ) { session throws(Failure) in
         var listing = Listing([
-            .name("User", "USER"), .init("Role", "ROLE", .whole), .name("Stack", "STACK"), .init("Logs", "LOGS"),
-            .init("ExpiresAt", "EXPIRES", .date),
+            .name("User", "USER"), .init("Role", "ROLE"), .name("Stack", "STACK"), .init("Logs", "LOGS"),
+            .init("ExpiresAt", "EXPIRES"),
         ])
         let users = try UserCommands.listUsers(ListObjects { $0.references = session.parsed.arguments }, session)
             .compactMap(\.user)

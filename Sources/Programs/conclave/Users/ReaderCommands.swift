@@ -41,7 +41,7 @@ enum ReaderCommands {
             throw Failure(.invalid, "give either a secret or --audience", try: "conclave secret who-can SECRET")
         }
         let list = try listReaders(request, session)
-        try show(list, [.name(), .init("Kind", "KIND", .whole)], id: \.name, session)
+        try show(list, [.name(), .init("Kind", "KIND")], id: \.name, session)
         if !session.parsed.has("quiet"), !session.parsed.isGiven("format") { session.printNote("\n" + otherWays) }
         return 0
     }
@@ -62,7 +62,7 @@ enum ReaderCommands {
     private static func show(
         _ list: ReaderList, _ columns: [Listing.Column], id: (ValueReader) -> String, _ session: Session
     ) throws(Failure) {
-        var listing = Listing(columns + [.init("Can", "READS", .cut(28)), .init("Path", "BY", .cut(40))])
+        var listing = Listing(columns + [.init("Can", "READS"), .init("Path", "BY")])
         for reader in list.readers where !reader.isPast || !session.parsed.has("quiet") {
             let past =
                 "\(reader.versions.isEmpty ? "earlier" : reader.versions) only\(reader.isInUse ? ", still in use" : "")"

@@ -115,7 +115,7 @@ enum UserCommands {
     ) { session throws(Failure) in
         var listing = Listing([
             .name(), .init("Permits", "PERMITS", .below), .init("Login", "LOGS IN BY"),
-            .init("State", "STATE", .whole),
+            .init("State", "STATE"),
         ])
         for shown in try listUsers(try session.filteredListRequest(), session) {
             let user = shown.user ?? User()
