@@ -1,5 +1,6 @@
 import Model
 import Store
+import Text
 
 /// Resolves the secrets and configs that a service's spec names. Users write names, but a name can later belong to
 /// another object, so the stored spec holds IDs.
