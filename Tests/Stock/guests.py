@@ -44,6 +44,7 @@ class Guest:
         self.units = "docker.socket docker.service" if engine == "docker" else "podman.socket"
         # Programs of the host don't depend on the engine, so one guest is enough for them.
         self.runners = ["process", engine] if engine == "docker" else [engine]
+        self.engine_command = engine
         self.is_installed = False
         self.debian = "12"
 
@@ -121,7 +122,7 @@ class Guest:
             mkdir -p /srv/image/{{bin,etc,tmp}}; cd /srv/image; tar -x
             cp /bin/busybox bin; chroot . /bin/busybox --install -s /bin
             cp -L --parents /usr/bin/socat $(ldd /usr/bin/socat | grep -o '/[^ ]*') .
-            tar -c . | {self.engine} import - localhost/standin
+            tar -c . | {self.engine_command} import - localhost/standin
             touch /srv/imported""",
             image,
         )
