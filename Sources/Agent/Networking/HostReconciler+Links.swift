@@ -24,9 +24,13 @@ extension HostReconciler {
         }
         if let pid = host.prober, host.links[HostNames.probeLink] == nil {
             let mtu = "mtu \(HostNames.taskMTU)"
-            make(
-                ["link add \(HostNames.probeLink) \(mtu) type veth peer name probe0 \(mtu) netns \(pid)"],
-                Self.passingSubject)
+            // Under SELinux, `ip` may not look at another process, so it is given the namespace already open.
+            let command = HostCommand(
+                ["sh", "-c", "exec ip -batch - 3</proc/\(pid)/ns/net"],
+                input: [
+                    "link add \(HostNames.probeLink) \(mtu) type veth peer name probe0 \(mtu) netns /proc/self/fd/3"
+                ])
+            actions.append(.run(command, subject: Self.passingSubject))
         }
         for bridge in plan.attached.compactMap(\.bridge) where makesBridges {
             let (port, peer) = HostNames.keeper(of: bridge)

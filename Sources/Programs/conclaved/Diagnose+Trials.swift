@@ -20,7 +20,7 @@ extension Diagnose {
         let parent = (try? host.files.status(options.runDirectory)) == nil ? "/run" : options.runDirectory
         let folder = "\(parent)/conclave-diagnose-\(host.time.random())"
         // If this fails, so does each trial, with its reason.
-        try? host.files.makeDirectory(folder, mode: 0o711)
+        EngineSelfTest.makeFolder(folder, on: host)
         defer { try? host.files.removeTree(folder) }
         do throws(RunnerError) {
             facts["memory"] = try SelfTestTask.tryMount(in: "\(folder)/trial", host: host)

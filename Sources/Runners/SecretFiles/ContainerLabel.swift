@@ -4,8 +4,9 @@ import Glibc
 ///
 /// A container may open files of this type, whatever its categories. It may not open those of a plain tmpfs, and an engine that
 /// is itself confined may not even enter a folder of the daemon.
-struct ContainerLabel: Sendable {
-    static let ofHost = ContainerLabel(selinux: "/sys/fs/selinux", creationFile: "/proc/thread-self/attr/fscreate")
+package struct ContainerLabel: Sendable {
+    package static let ofHost = ContainerLabel(
+        selinux: "/sys/fs/selinux", creationFile: "/proc/thread-self/attr/fscreate")
     static let text = "system_u:object_r:container_file_t:s0"
 
     /// The folder at which SELinux has its file system, if it is on.
@@ -17,7 +18,7 @@ struct ContainerLabel: Sendable {
     var isKnown: Bool { Self.write(Self.text + "\0", to: "\(selinux)/context") }
 
     /// Gives the label to what `create` makes, if the policy has it.
-    func labelling<Result>(_ create: () -> Result) -> Result {
+    package func labelling<Result>(_ create: () -> Result) -> Result {
         guard isKnown, Self.write(Self.text + "\0", to: creationFile) else { return create() }
         defer { _ = Self.write("\n", to: creationFile) }
         return create()

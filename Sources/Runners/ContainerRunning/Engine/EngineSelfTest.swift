@@ -2,6 +2,7 @@ import Bytes
 import HTTP
 import Model
 import Platform
+import SecretFiles
 import Supervision
 import Text
 
@@ -26,6 +27,11 @@ package final class EngineSelfTest {
         runner = ContainerRunner(host: host, options: options)
         self.folder = folder
         image = "localhost/conclave-trial-\(host.time.random())"
+    }
+
+    /// Makes a folder for a self-test, which the engine may enter.
+    package static func makeFolder(_ folder: String, on host: any Host) {
+        ContainerLabel.ofHost.labelling { _ = try? host.files.makeDirectory(folder, mode: 0o711) }
     }
 
     package func runSelfTest(done: @escaping (Outcome) -> Void) {

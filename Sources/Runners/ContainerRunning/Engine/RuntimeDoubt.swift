@@ -36,7 +36,7 @@ final class RuntimeDoubt {
 
     private func tryEngine(cause: String) {
         refusals = 0
-        try? host.files.makeDirectory(folder, mode: 0o711)
+        EngineSelfTest.makeFolder(folder, on: host)
         selfTest = EngineSelfTest(sockets: finder.socket.map { [$0] } ?? [], folder: folder, host: host)
         selfTest?.runSelfTest { [weak self] outcome in
             guard let self else { return }
