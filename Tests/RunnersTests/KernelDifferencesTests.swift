@@ -16,7 +16,8 @@ import Wire
         let calls = Mutex<[String]>([])
 
         func mountTwice(selinux: String) throws -> [String] {
-            let mounter = MemoryMounter(label: ContainerLabel(selinux: selinux, creationFile: "")) { [self] type, _, _, options in
+            let mounter = MemoryMounter(label: ContainerLabel(selinux: selinux, creationFile: "")) {
+                [self] type, _, _, options in
                 calls.withLock { $0.append("\(type) \(options)") }
                 return options.hasSuffix("noswap") ? EINVAL : 0
             }

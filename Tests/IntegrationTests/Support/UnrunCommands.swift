@@ -29,7 +29,8 @@ enum UnrunCommands {
         "Tools/interface": "Pages only name it. InterfaceTests runs it.",
         "Tools/site": "Pages only name it. ManualSiteTests runs it.",
         "Tools/build": "Tools/test runs it as a step of its own.",
-        "apt-get install ./conclave_*_amd64.deb": "PackageTests installs the package as Installation.md shows.",
+        "apt-get update && apt-get install ./conclave_*_amd64.deb":
+            "PackageTests installs the package as Installation.md shows.",
         "docker load --input conclave-*-client.tar": clientImage, "docker run --rm localhost/conclave": clientImage,
         "chmod +x conclave": clientImage, "docker tag localhost/conclave": clientImage,
         "docker push \"$REGISTRY/conclave\"": clientImage,
