@@ -17,7 +17,7 @@ let optimisedInTests: Set = ["Bytes", "Cryptography", "Wire", "Raft", "RaftLog",
 
 /// Every byte passes through these modules, so a release optimises them for speed, which is SwiftPM's default.
 let optimisedForSpeed = optimisedInTests.union([
-    "Compression", "Link", "Masking", "Model", "Noise", "Sealing", "Transport",
+    "Compression", "Link", "Masking", "Model", "Noise", "Sealing", "Text", "Transport",
 ])
 
 /// A release optimises all other modules for size. `Sources/Manual/Contributors/Decisions.md` has the method of the figures.
