@@ -74,6 +74,17 @@ import Wire
         #expect(ProblemFinder(fixture.store, at: .zero).rotationProblems.map(\.knownCode) == [.seedScheduled])
     }
 
+    @Test func `the hint for a seed from a stack's files names the command that changes it on its server`() throws {
+        var (fixture, admin) = (fixture, try #require(fixture.store.secret(named: "admin")))
+        admin.meta?.stack = "shop"
+        admin.versions[0].note = Secret.plainTextNote
+        fixture.store.putRow(admin)
+        let rotate = UpdateSecret { ($0.id, $0.change) = (admin.id, VersionChange { $0.rotate = true }) }
+        #expect(
+            fixture.run(.updateSecret(rotate)).failure?.advice
+                == "it is the login of db: conclave stack retire-passwords shop changes it on the server too")
+    }
+
     @Test func `a restored credential has a warning`() throws {
         var (store, secret) = (fixture.store, try #require(fixture.store.secret(named: "db")))
         secret.versions = [StoredVersion { ($0.number, $0.obtained) = (1, Obtained { $0.handle = "user" }) }]

@@ -98,20 +98,29 @@ extension RotationRules {
         _ secret: Secret, _ status: RotationStatus, isNew: Bool, _ store: ReplicatedStore
     ) throws(Failure) {
         guard !status.recipe.isEmpty else {
-            let users = store.seededSecrets(of: secret).map(\.name).sorted()
-            let advice =
-                users.isEmpty || !secret.hook.isEmpty
-                ? "a --driver, which changes it on its server; or --generate password, if no server must learn the value"
-                : "it is the login of \(Names.list(users)): change it on the server, then conclave secret update \(secret.name)"
             throw Failure(
                 .invalid, "secret \(secret.name) can't be rotated",
                 why: "its value is neither generated nor given by a driver",
-                try: advice)
+                try: adviceToReplace(secret, store))
         }
         guard isNew, secret.rotationSpec.schedule == RotationSpec.atExpiry, secret.newest?.expires == .zero else {
             return
         }
         throw Failure(.invalid, "the value of secret \(secret.name) never expires", try: "add --expires 90d")
+    }
+
+    private static func adviceToReplace(_ secret: Secret, _ store: ReplicatedStore) -> String {
+        let users = store.seededSecrets(of: secret).map(\.name).sorted()
+        guard !users.isEmpty, secret.hook.isEmpty else {
+            return
+                "a --driver, which changes it on its server; or --generate password, if no server must learn the value"
+        }
+        let stack = secret.meta?.stack ?? ""
+        let way =
+            secret.wasPlainText && !stack.isEmpty
+            ? "conclave stack retire-passwords \(stack) changes it on the server too"
+            : "change it on the server, then conclave secret update \(secret.name)"
+        return "it is the login of \(Names.list(users)): \(way)"
     }
 }
 
