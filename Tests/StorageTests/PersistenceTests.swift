@@ -188,6 +188,25 @@ private struct LogBatchView: Equatable {
         #expect(bench.step(.applied(Index(40), bytes: 100, weight: weight)).contains(.take))
     }
 
+    @Test(arguments: [(0, true), (10, true), (11, false)])
+    func `a heavy state waits for only a quarter of those entries once writes are few`(each: UInt64, isTaken: Bool) {
+        var bench = Bench()
+        bench.core.snapshotEntries = 10
+        func effectsOfTick(_ number: Int) -> [Persistence.Effect] {
+            let index = Index(2048 + UInt64(number) * each)
+            return bench.step(.applied(index, bytes: 100, weight: Persistence.heavyBytes)) + bench.step(.tick)
+        }
+        #expect(!(0..<WriteLoad.ticksUntilQuiet).flatMap(effectsOfTick).contains(.take))
+        #expect(effectsOfTick(WriteLoad.ticksUntilQuiet).contains(.take) == isTaken)
+    }
+
+    @Test func `a quiet member does not rewrite a heavy state for a few entries`() {
+        var bench = Bench()
+        bench.core.snapshotEntries = 10
+        _ = bench.step(.applied(Index(2047), bytes: 100, weight: Persistence.heavyBytes))
+        #expect(!(0..<2 * WriteLoad.ticksUntilQuiet).flatMap { _ in bench.step(.tick) }.contains(.take))
+    }
+
     @Test func `there is never a second snapshot before the log on disk names the first`() {
         var bench = Bench()
         bench.core.snapshotEntries = 10

@@ -182,6 +182,7 @@ extension Persistence {
         } else {
             copyIfAlone(&effects)
         }
+        load.tick(applied: applied)
         tickRotation(&effects)
         scrubIfDue(&effects)
         // An idle cluster applies no entry that would trigger the retry after a failure.

@@ -35,7 +35,8 @@ extension Persistence {
 
     /// This many bytes of entries call for a snapshot, however few the entries, so that the log does not fill the disk.
     static let largeBytes = 128 << 20
-    /// A state of this size waits for four times the entries: its snapshot costs more than applying them at a start.
+    /// The snapshot of a state of this size costs more than applying its entries at a start. So a busy member waits for four
+    /// times the entries, and a quiet one spends its spare time on a shorter start.
     static let heavyBytes = 16 << 20
 
     /// Whether a snapshot is due: there are enough new entries and they weigh at least half as much as the state, or
@@ -52,8 +53,9 @@ extension Persistence {
         guard newEntries > 0 else { return false }
         if isFull || failures > 0 || appliedBytes >= max(Self.largeBytes, weight) { return true }
         guard weight >= Self.heavyBytes else { return newEntries >= snapshotEntries && appliedBytes >= weight / 2 }
+        let counted = load.isQuiet ? newEntries : newEntries / 4
         // However small an entry is, applying it at a start takes as long as loading a kilobyte or two.
-        return newEntries / 4 >= snapshotEntries && (appliedBytes >= weight / 2 || newEntries >= weight / 2048)
+        return counted >= snapshotEntries && (appliedBytes >= weight / 2 || counted >= weight / 8192)
     }
 
     /// Whether the newest snapshot can no longer be read, so that its state is only in memory.

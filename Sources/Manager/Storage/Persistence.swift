@@ -137,6 +137,7 @@ package struct Persistence: Sendable {
     var installing: LogMark?
     /// The complete snapshot files, each with its number of readers.
     var files: [File]
+    var load = WriteLoad()
     /// Bytes of the entries applied since the last local snapshot began, or since the start.
     var appliedBytes = 0
     /// The average size of the entries before the last local snapshot.

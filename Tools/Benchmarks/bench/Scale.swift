@@ -97,7 +97,9 @@ struct Scale {
             let filling = try Self.milliseconds(of: leader) { () throws(Failure) in try fill(cluster, leader, size) }
             rows.append(("creating all, s of CPU", filling / 1000))
             rows.append(("heap, MiB", Double(try Footprint(of: leader).heapKiB) / 1024))
-            rows.append(("a follower's restart, s of CPU", try restartFollower(cluster)))
+            rows.append(("a follower's restart at once, s of CPU", try restartFollower(cluster)))
+            cluster.pause(.seconds(10))
+            rows.append(("the same after 10 quiet seconds, s of CPU", try restartFollower(cluster)))
             rows += try measureRequests(cluster, cluster.leader())
         }
         return rows
