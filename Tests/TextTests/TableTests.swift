@@ -42,13 +42,13 @@ private let fits: [Table.Fit] = [.ordinary, .name, .ordinary, .ordinary, .ordina
 @Test func `on a narrow terminal an error moves below its row, whole, and no line is too long`() {
     #expect(
         tasks.text(fitting: 80, fits) == """
-            ID            NAME       NODE  DESIRED   CURRENT
-            al5midfo9ay3  bad.1      w1    Running   Pending 1 second ago
-            29g41liamql8   \\_ bad.1  w2    Shutdown  Failed 15 seconds ago
+            ID            NAME       NODE  DESIRED STATE  CURRENT STATE
+            al5midfo9ay3  bad.1      w1    Running        Pending 1 second ago
+            29g41liamql8   \\_ bad.1  w2    Shutdown       Failed 15 seconds ago
                 ERROR: "task: non-zero exit (1)"
 
             """)
-    #expect(tasks.text(fitting: 90, fits).contains("seconds ago  \"task: non-zero exit (1)\"\n"))
+    #expect(tasks.text(fitting: 94, fits).contains("seconds ago  \"task: non-zero exit (1)\"\n"))
     for width in 1...110 {
         let text = tasks.text(fitting: width, fits)
         #expect(text.split(separator: "\n").allSatisfy { String($0).displayWidth <= width }, "\(width)")
@@ -64,7 +64,7 @@ private let fits: [Table.Fit] = [.ordinary, .name, .ordinary, .ordinary, .ordina
     #expect(table.text(fitting: 16, [.dispensable, .ordinary]) == "NEXT\n2027-01-30\n")
 }
 
-@Test func `the widest columns move below their rows, under their whole headings, and a name stays`() {
+@Test func `the widest columns move below their rows, under their headings, and a name stays`() {
     var table = Table(["ID", "NAME", "CURRENT STATE", "NODE"])
     table.append(["29g41liamql8", "shop_frontend.12", "Running 5 seconds ago", "w1"])
     let fits: [Table.Fit] = [.ordinary, .name, .ordinary, .ordinary]

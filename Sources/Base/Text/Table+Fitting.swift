@@ -18,13 +18,12 @@ extension Table {
 
     /// The table for a terminal of `width` columns, so that no line is too long; the same as `text` if that fits.
     ///
-    /// Headings are shortened to their first word, gaps are narrowed and empty columns are dropped. If that is not enough,
-    /// columns give way in the order of `Fit`'s cases.
+    /// Gaps are narrowed and empty columns are dropped. If that is not enough, columns give way in the order of `Fit`'s cases.
     package func text(fitting width: Int, _ fits: [Fit]) -> String {
         precondition(fits.count == header.count, "\(fits.count) fits for \(header.count) columns")
         let text = text
         guard text.split(separator: "\n").contains(where: { String($0).displayWidth > width }) else { return text }
-        let lines = ([header.map { String($0.prefix { $0 != " " }) }] + rows).map { $0.map(\.printable) }
+        let lines = ([header] + rows).map { $0.map(\.printable) }
         let widths = header.indices.map { column in lines.map { $0[column].displayWidth }.max() ?? 0 }
         let (kept, moved) = arrangeColumns(widths, fits, within: width)
         var output: [String] = []
