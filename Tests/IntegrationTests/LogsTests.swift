@@ -29,6 +29,7 @@ struct LogsTests {
         #expect(try cluster.must(asked, "service", "logs", "--raw", "-n", "1", "count.1") == "line 5")
         let missing = try cluster.conclave(asked, "service", "logs", "nobody")
         #expect(missing.code == 3 && missing.errors.contains("no such task or service: nobody"), "\(missing.all)")
+        #expect(missing.errors.contains("conclave stack logs STACK"), "\(missing.all)")
 
         // `--follow` shows new output, even from a task that did not exist when it began.
         let conclave = productsFolder.appending(path: "conclave").path

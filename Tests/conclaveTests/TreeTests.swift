@@ -73,6 +73,7 @@ func session(_ words: [String]) throws -> Session {
     ("rollback", "service rollback SERVICE"), ("rollback", "secret rollback SECRET"),
     ("rotate", "secret rotate SECRET"), ("rotate", "secret update SECRET FILE"), ("rotate", "swarm rotate-keys"),
     ("stack rotate", "secret rotate SECRET"), ("service rotate", "secret rotate SECRET"),
+    ("compose down", "stack rm NAME"), ("scale", "service scale SERVICE=REPLICAS"),
 ])
 func `down, rollback and rotate lead to a command that is understood`(typed: String, advised: String) throws {
     let error = #expect(throws: UsageError.self) { _ = try session(typed.split(separator: " ").map(String.init)) }

@@ -60,7 +60,7 @@ package struct HostState: Equatable, Sendable {
     var cluster: String { text("Cluster") }
     var isManager: Bool { text("Role") == "manager" }
     var isLocked: Bool { status?["Locked"]?.bool == true }
-    var hasAutolock: Bool { leaderStatus?["Keys"]?["Autolock"]?.bool == true }
+    package var hasAutolock: Bool { leaderStatus?["Keys"]?["Autolock"]?.bool == true }
     var hasSession: Bool { status?["HasSession"]?.bool ?? EarlierTexts.hasSession(state: text("State")) }
     var hasTasks: Bool { status?["OwnTasks"]?.integer.map { $0 > 0 } ?? EarlierTexts.hasTasks(state: text("State")) }
     var members: [JSON] { leaderStatus?["Members"]?.array ?? [] }

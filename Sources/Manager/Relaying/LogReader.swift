@@ -97,8 +97,17 @@ extension LogReader {
                 let task = try store.findTask(reference)
                 return ([], task.nodeID == .none ? [] : [task])
             } catch  where error.code == .notFound {
-                throw Failure(.notFound, "no such task or service: \(reference)")
+                throw .noLogs(of: reference)
             }
         }
+    }
+}
+
+extension Failure {
+    /// The advice is the same whether or not there is such a stack, which the user may not be allowed to see.
+    static func noLogs(of reference: String) -> Failure {
+        Failure(
+            .notFound, "no such task or service: \(reference)",
+            try: "conclave service ls; for a whole stack, conclave stack logs STACK")
     }
 }

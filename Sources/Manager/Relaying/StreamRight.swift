@@ -48,7 +48,7 @@ struct StreamRight {
                 return
             }
             guard service == nil, let found = try? findTask(start.reference) else {
-                throw Failure(.notFound, "no such task or service: \(start.reference)")
+                throw .noLogs(of: start.reference)
             }
             task = found
         case .paths, .survey: return nil

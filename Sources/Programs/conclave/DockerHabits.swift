@@ -86,7 +86,11 @@ enum DockerHabits {
             "use docker or podman; nodes pull images by themselves"
         ),
         (["deploy", "up"], "use conclave stack deploy -c FILE NAME"),
-        (["compose"], "use conclave stack deploy -c FILE NAME; conclave stack --help lists the other commands"),
+        (
+            ["compose"],
+            "up is conclave stack deploy -c FILE NAME, down is conclave stack rm NAME; see conclave stack --help"
+        ),
+        (["scale"], "use conclave service scale SERVICE=REPLICAS"),
         (["down"], "use conclave stack rm STACK, which keeps volumes; conclave stack stop STACK only stops its tasks"),
         (
             ["rollback"],

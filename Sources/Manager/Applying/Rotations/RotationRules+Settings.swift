@@ -113,7 +113,8 @@ extension RotationRules {
         let users = store.seededSecrets(of: secret).map(\.name).sorted()
         guard !users.isEmpty, secret.hook.isEmpty else {
             return
-                "a --driver, which changes it on its server; or --generate password, if no server must learn the value"
+                "a --driver, which changes it on its server; or --generate password, if no server must learn the value; "
+                + "for a value of your own, conclave secret update \(secret.name) FILE"
         }
         let stack = secret.meta?.stack ?? ""
         let way =

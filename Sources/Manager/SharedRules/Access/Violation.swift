@@ -70,13 +70,8 @@ package struct Violation {
 
     package var text: String { Self.abridged(sentences.distinct, "; ", bytes: 600, atMost: 3) }
 
-    /// The causes, with what the advice takes for granted, and what `--root` would mean.
+    /// The causes, and what `--root` would mean.
     package var explanation: String {
-        // The user must not learn which objects exist.
-        let text =
-            text
-            + (missing.contains { $0.creationCommand != nil }
-                ? ". A secret or config must exist before it can be allowed" : "")
         guard remedy == nil, missing.contains(.root) else { return text }
         return "\(text). With --root, the stack's deployers are root on every node, and can read every secret"
             + (hasSocket

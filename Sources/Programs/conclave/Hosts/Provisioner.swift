@@ -383,6 +383,10 @@ final class Provisioner {
             session.print("These nodes are not in \(path): \(others.map(\.name).joined(separator: ", ").printable).")
         }
         guard isChanged, goal == .up else { return }
+        let locking =
+            states.values.contains(where: \.hasAutolock)
+            ? "conclave swarm unlock-command --help     # for unlocking without a person"
+            : "conclave swarm update --autolock=true    # locks the managers' keys on disk"
         session.print(
             """
 
@@ -390,7 +394,7 @@ final class Provisioner {
 
                 conclave status
                 conclave secret create NAME FILE
-                \(file.unlockKey == nil ? "conclave swarm update --autolock=true    # locks the managers' keys on disk" : "conclave swarm unlock-command --help     # for unlocking without a person")
+                \(locking)
                 conclave backup keygen backup.key        # for backups
             """)
     }

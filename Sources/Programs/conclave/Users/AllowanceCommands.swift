@@ -118,10 +118,17 @@ enum AllowanceCommands {
                     "Allowed": .string(stack.allowances.flags.printable),
                     "Missing": .string(stack.missing.flags.printable),
                     "Note": .string(stack.obstacle.printable),
-                ], cells: ["Confined": stack.obstacle.isEmpty ? "yes" : "no"])
+                ], cells: ["Confined": stack.obstacle.isEmpty ? "yes" : "no", "Note": note(on: stack).printable])
         }
         try listing.showListing(session)
         return 0
+    }
+
+    /// An allowance does not pass to an object that was created later, so it can be both listed and missing.
+    static func note(on stack: ShownStack) -> String {
+        let lapsed = stack.missing.filter { missing in stack.allowances.contains { $0.flag == missing.flag } }
+        guard !lapsed.isEmpty else { return stack.obstacle }
+        return "\(stack.obstacle); \(lapsed.flags) was allowed before that object was created, so allow it again"
     }
 
     private static func allowances(_ session: Session, mayBeNone: Bool) throws(Failure) -> [Allowance] {
