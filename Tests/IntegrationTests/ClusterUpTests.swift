@@ -83,6 +83,7 @@ struct ClusterUpTests {
 
         let accepted = try answer("y\n")
         #expect(accepted.contains("The managers are locked") && !accepted.contains("CNCLK"), "\(accepted)")
+        #expect(!accepted.contains("--autolock=true"), "\(accepted)")
         #expect(try isLocking())
         #expect(try hosts.must(0, "cat unlock-2.key") == hosts.must(1, "conclave swarm unlock-key -q"))
         #expect(try hosts.must(0, "stat -c %a unlock-2.key; cat unlock.key") == "600\nother\n")
