@@ -113,6 +113,14 @@ class Trial:
             edit(self.file, self.file["services"][name.removeprefix(f"{self.stack}_")], words)
         (self.folder / "stack.yml").write_text(json.dumps(self.file))
 
+    def follow(self, commands):
+        """Runs the advised commands in their order, as an administrator."""
+        *creations, allowing = commands.split(" FILE (unless it exists), then conclave ")
+        for creation in creations:
+            inspection = creation.replace(" create ", " inspect ", 1)
+            self.cluster.must("m1", f"conclave {inspection} || echo x | conclave {creation} -")
+        self.cluster.must("m1", f"conclave {allowing}")
+
     def outcome(self):
         deploy = f"stack deploy --resolve-image never -c stack.yml {self.stack}"
         if self.run(f"{deploy} --dry-run", as_administrator=True)[0] not in (0, 10):
@@ -129,7 +137,7 @@ class Trial:
                 self.change_file(said, advice)
             if command:
                 self.remedies.add("--root" if command.endswith("--root") else "allowances")
-                self.cluster.must("m1", f"conclave {command}")
+                self.follow(command)
             if "--root" in said:
                 expect("root on every node" in said, "  which explains --root", said)
             if command.endswith("--root"):

@@ -244,7 +244,8 @@ def fenced_port():
         cluster.must("m1", "echo token-1 | conclave secret create token -")
         cluster.must("m1", "conclave stack allow shop --driver vault --secret token")
         ann = Person.invited(cluster, "ann", "--role deploy --stack shop")
-        for number, host in enumerate(["127.0.0.1", cluster.address("m1"), cluster.address("w1")]):
+        ann.is_refused(creating("shop_near", "127.0.0.1"), "can't reach the leader's loopback")
+        for number, host in enumerate([cluster.address("m1"), cluster.address("w1")]):
             ann.sees(creating(f"shop_{number}", host), r"\w{25}")
         cluster.control("kill", "w1")
         cluster.await_problem("node-down", "w1")
