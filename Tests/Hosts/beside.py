@@ -75,7 +75,8 @@ def swarm_proxies():
         create("old")
         cluster.await_problem("proxy-blind", "service old has")
         cluster.control("daemon", "m1")
-        within(60, "the level rises", lambda: cluster.run("m1", "conclave status | grep -i 'level.* 12'")[0])
+        level = "conclave version --format '{{.Server.Level}}'"
+        within(60, "the level rises", lambda: int(cluster.must("m1", level)) < 12)
         create("new")
         cluster.await_problem("proxy-blind", "service old has")
         cluster.must("m1", "conclave service update -q --force old")
