@@ -184,6 +184,18 @@ def old_conntrack():
         expect(not cluster.problems(), "there is no problem", cluster.problems())
 
 
+def failed_step():
+    """the program that enters the other nodes fails once, as on a host that is too busy to start it"""
+    stand_in = '#!/bin/sh\\n! mkdir /run/failed 2>/dev/null || exit 1\\nexec /run/bridge "$@"\\n'
+    before = f"""
+        cp /usr/sbin/bridge /run; printf '{stand_in}' | install /dev/stdin /run/once
+        mount --bind /run/once /usr/sbin/bridge"""
+    with booted(before, m1="none", w1="none") as cluster:
+        cluster.deploy()
+        cluster.on_all("test -d /run/failed")
+        cluster.expect_sound("after the next attempt")
+
+
 def squatter():
     """an ordinary user's program that takes the lock's old name while the daemon restarts"""
     with booted(m1="none", w1="none") as cluster:

@@ -60,6 +60,17 @@ extension ObservedHost {
         #expect(text.contains("rule delete priority 91 fwmark 0x400009/0x7401fff") && !text.contains("priority 92"))
     }
 
+    @Test func `a peer gets its route only once its other entries are made`() {
+        let actions = Routing(scene.plan, ObservedHost(links: ["conclave0", tunnel, "conclave-vx"])).actions
+        guard case .runInTurn(let steps, _)? = actions.last else {
+            Issue.record("the peers' entries don't depend on each other")
+            return
+        }
+        let kinds = steps.map { $0.input.split(separator: "\n").map { String($0.prefix { $0 != " " }) } }
+        #expect(kinds == [["fdb", "fdb"], ["neighbour", "neighbour"], ["route", "route"]])
+        #expect(!Array(actions.dropLast()).text.contains("onlink"))
+    }
+
     @Test func `no node's mark has a bit for which Podman or Kubernetes masquerade or drop`() {
         let marks = Set((1...0xffff).map { Mark.steering(toNode: $0) })
         #expect(

@@ -102,6 +102,7 @@ extension [HostAction] {
             switch action {
             case .run(let command, _): command.words.joined(separator: " ") + "\n" + command.input
             case .runOr(let first, _, _): first.words.joined(separator: " ") + "\n" + first.input
+            case .runInTurn(let commands, let subject): commands.map { HostAction.run($0, subject: subject) }.text
             case .set(let path, let value): "\(path)=\(value)\n"
             }
         }.joined()

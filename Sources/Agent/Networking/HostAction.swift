@@ -6,6 +6,8 @@ package enum HostAction: Equatable, Sendable {
     case run(HostCommand, subject: String)
     /// Runs all commands if `first` fails.
     case runOr(first: HostCommand, [HostCommand], subject: String)
+    /// Runs the commands until one fails, so that what the last one leaves on the host proves the others.
+    case runInTurn([HostCommand], subject: String)
     /// Writes a value to a file below `/proc/sys/net`.
     case set(String, to: String)
 }

@@ -65,7 +65,7 @@ struct Routing {
 
     var actions: [HostAction] {
         let wanted = wanted
-        var neighbours: [String] = []
+        var peers: (forwarding: [String], neighbours: [String], routes: [String]) = ([], [], [])
         var lines: [String] = []
         var passing: [String] = []
         passing = host.routes.subtracting(wanted).sorted().map { "route delete \(Self.words($0))" }
@@ -82,20 +82,20 @@ struct Routing {
             }
             let address = plan.pool.address(ofNode: number)
             let hardware = HostNames.hardwareAddress(ofNode: number)
-            neighbours.append("fdb replace \(hardware) dev \(route.link) dst \(address)")
-            lines.append("neighbour replace \(address) lladdr \(hardware) dev \(route.link) nud permanent")
-            lines.append("route replace \(Self.words(route)) via \(address) onlink")
+            peers.forwarding.append("fdb replace \(hardware) dev \(route.link) dst \(address)")
+            peers.neighbours.append("neighbour replace \(address) lladdr \(hardware) dev \(route.link) nud permanent")
+            peers.routes.append("route replace \(Self.words(route)) via \(address) onlink")
         }
         let rules = wantedRules
         lines += host.rules.subtracting(rules).sorted().map(Self.deletion)
         lines += rules.subtracting(host.rules).sorted().map { "rule add \(Self.words($0))" }
-        let batches = [
-            ("bridge", neighbours, HostReconciler.routesSubject), ("ip", passing, HostReconciler.passingSubject),
-            ("ip", lines, HostReconciler.routesSubject),
-        ]
-        return batches.compactMap { program, lines, subject in
-            HostCommand.batch(program, lines).map { .run($0, subject: subject) }
+        let own = [(passing, HostReconciler.passingSubject), (lines, HostReconciler.routesSubject)].compactMap {
+            lines, subject in HostCommand.batch("ip", lines).map { HostAction.run($0, subject: subject) }
         }
+        // Of a peer's three entries, only its route is looked at again.
+        let steps = [("bridge", peers.forwarding), ("ip", peers.neighbours), ("ip", peers.routes)]
+        let commands = steps.compactMap(HostCommand.batch)
+        return own + (commands.isEmpty ? [] : [.runInTurn(commands, subject: HostReconciler.routesSubject)])
     }
 
     private static func words(_ route: ObservedHost.Route) -> String {

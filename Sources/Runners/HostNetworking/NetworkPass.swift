@@ -291,18 +291,26 @@ final class NetworkPass {
         }
         switch rest.popFirst() {
         case .run(let command, let subject)?:
-            programs.run(command) { [self, rest] outcome in
-                if let reason = outcome.failure, !failures.contains(where: { $0 == (subject, reason) }) {
-                    failures.append((subject, reason))
-                }
-                perform(rest, done: done)
-            }
+            runInTurn([command], subject: subject) { [self, rest] in perform(rest, done: done) }
+        case .runInTurn(let commands, let subject)?:
+            runInTurn(commands[...], subject: subject) { [self, rest] in perform(rest, done: done) }
         case .runOr(let first, let others, let subject)?:
             programs.run(first) { [self, rest] outcome in
                 let actions = outcome.failure == nil ? [] : others.map { HostAction.run($0, subject: subject) }
                 perform((actions + rest)[...], done: done)
             }
         case .set?, nil: done()
+        }
+    }
+
+    private func runInTurn(_ commands: ArraySlice<HostCommand>, subject: String, done: @escaping () -> Void) {
+        guard let command = commands.first else { return done() }
+        programs.run(command) { [self] outcome in
+            guard let reason = outcome.failure else {
+                return runInTurn(commands.dropFirst(), subject: subject, done: done)
+            }
+            if !failures.contains(where: { $0 == (subject, reason) }) { failures.append((subject, reason)) }
+            done()
         }
     }
 }
