@@ -419,6 +419,19 @@ import Wire
         #expect(register(.failed, at: 1000, since: 700_100, started: 700_000)?.started == Timestamp(seconds: 900))
     }
 
+    @Test mutating func `only a leader's own time of assignment shortens the run that an agent reports`() {
+        bench.change(task) { task in
+            task.status = TaskStatus { $0.state = .assigned }
+            task.status?.since = Timestamp(seconds: 980)
+        }
+        for (isInherited, started) in [(false, 980), (true, 900)] as [(Bool, UInt64)] {
+            bench.store.index = isInherited ? bench.context.index : .zero
+            bench.dispatcher = bench.another()
+            #expect(register(.running, at: 990, since: 900)?.since == Timestamp(seconds: 980))
+            #expect(register(.failed, at: 1000, since: 1000, started: 900)?.started == Timestamp(seconds: started))
+        }
+    }
+
     @Test mutating func `reports of a task that has ended are not kept`() {
         let (session, _) = bench.register(bench.one, 1)
         _ = report(.running, session, at: 1000, agent: 0)

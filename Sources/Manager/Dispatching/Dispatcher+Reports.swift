@@ -117,7 +117,9 @@ extension Dispatcher {
         }
         // What this leader knows is too late if it comes from the registration of a node whose clock is ahead.
         guard let known, known.state == .running else { return }
-        status.started = min(known.since, max(status.started.unlessZero ?? known.since, earliest))
+        // An assignment that another leader's clock has stamped is no bound on a duration.
+        let bound = task.meta?.specRevision ?? .zero > inherited ? earliest : .zero
+        status.started = min(known.since, max(status.started.unlessZero ?? known.since, bound))
     }
 
     mutating func answerReport(

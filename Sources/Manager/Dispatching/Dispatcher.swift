@@ -88,6 +88,8 @@ package struct Dispatcher {
 
     package let lease: Duration
     let quarantine: CrashQuarantine
+    /// The last entry of earlier leaders, whose clocks may differ from this one's.
+    let inherited: Index
     var generator: any RandomNumberGenerator & Sendable
     /// The sessions by node; iterated only in the order of `order`.
     var sessions = SessionTable()
@@ -147,6 +149,7 @@ package struct Dispatcher {
     ) {
         self.quarantine = quarantine
         self.lease = lease
+        inherited = store.index
         seenAt = now
         self.generator = generator
         directory = NetworkDirectory(store)
