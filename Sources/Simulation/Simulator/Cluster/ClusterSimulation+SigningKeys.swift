@@ -14,7 +14,7 @@ extension ClusterSimulation {
         for node in nodes { node.isOutdated = false }
         let checks = SignatureChecks(self)
         world.behaviour = checks
-        try startDaemons("--signing-keys --seed \(seed) --seconds \(seconds) --managers \(managers.count)")
+        try startDaemons("--signing-keys --seed \(seed) --seconds \(seconds)")
         var owner = SimulatedKeyOwner(world)
         for request in owner.deploy(SimulatedKeyOwner.Manner.allCases, RolloutSpec()) {
             try awaitReply(managers[0], request)
@@ -35,6 +35,10 @@ extension ClusterSimulation {
     private func rotateKeysCalmly(_ owner: inout SimulatedKeyOwner, _ checks: SignatureChecks) throws(Failure) {
         var rollout = RolloutSpec { $0.pace = UpdateConfig { $0.monitorMilliseconds = 200 } }
         rollout.overlapMilliseconds = 1000
+        // A rollout that tolerated failures may have completed a late key. Verification then refuses each first round.
+        if checks.running.contains(where: { $0.keys.current.hasSuffix("late") }) {
+            try replaceAsLeaked(&owner, rollout, checks)
+        }
         try awaitReply(managers[0], owner.update("good", rollout))
         let good = owner.newest
         try advanceSeconds(world.below(6))
@@ -50,7 +54,15 @@ extension ClusterSimulation {
             try awaitOnlyKey(good, checks)
         }
         guard checks.mixedMoments > 0 else { throw failure("no two tasks ever signed with different keys") }
+        try replaceAsLeaked(&owner, rollout, checks)
+    }
+
+    private func replaceAsLeaked(_ owner: inout SimulatedKeyOwner, _ rollout: RolloutSpec, _ checks: SignatureChecks)
+        throws(Failure)
+    {
         checks.isStrict = false
+        defer { checks.isStrict = true }
+        var rollout = rollout
         rollout.leaked = true
         rollout.overlapMilliseconds = 3_600_000
         try awaitReply(managers[0], owner.update("good", rollout))

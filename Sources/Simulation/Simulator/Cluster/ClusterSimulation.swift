@@ -123,14 +123,14 @@ package final class ClusterSimulation {
     ///
     /// - Parameter words: the arguments of `Tools/simulate` that reproduce the run.
     func startCluster(_ words: String) throws(Failure) {
-        try startDaemons("\(words) --managers \(wantedManagers ?? 0)")
+        try startDaemons(words)
         for user in users { user.planFirstRequest() }
         for reader in readers { reader.planRead() }
     }
 
     /// Builds the cluster for a scenario that sends all requests itself.
     func startDaemons(_ words: String) throws(Failure) {
-        repetition = "Tools/simulate \(words)"
+        repetition = "Tools/simulate \(words) --managers \(wantedManagers ?? 0)"
         for node in nodes { boot(node) }
         try formCluster()
     }
