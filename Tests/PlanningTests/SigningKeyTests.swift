@@ -48,6 +48,14 @@ extension World {
         run(.updateSecret(UpdateSecret { ($0.id, $0.change) = (keyID, VersionChange(edit)) }))
     }
 
+    /// A node returns, and the store notes when.
+    fileprivate mutating func bringBack(_ number: UInt64) {
+        set(number, .ready)
+        var observation = NodeObservation { $0.id = Self.node(number) }
+        observation.status = NodeStatus { ($0.state, $0.since) = (.ready, now) }
+        run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
+    }
+
     fileprivate var keyRollout: Rollout { (try? store.findRollout("key")) ?? Rollout() }
 
     /// The previous, current and next version of each running task, by slot, such as `1 1 2`.
@@ -90,6 +98,53 @@ struct SigningKeyTests {
         world.removeNode(2)
         world.passKeys()
         #expect(world.keys == ["1 2 2", "1 2 2"])
+    }
+
+    @Test func `a node that returns has the grace period to stop its old task`() throws {
+        var world = try World()
+        world.set(2, .down)
+        try world.changeKey(to: 2)
+        world.passKeys()
+        world.bringBack(2)
+        world.pass(milliseconds: 10_000)
+        #expect(world.keyRollout.isAnnouncing && world.keyRollout.message.contains("n2 has returned"))
+        world.passKeys()
+        #expect(world.keys == ["1 2 2", "1 2 2"])
+    }
+
+    @Test func `a successor that was given up before it had a node holds up no later rollout`() throws {
+        var world = try World(signingWith: Reaction { $0.restart = true })
+        var spec = world.spec
+        spec.update?.order = .startFirst
+        world.update(spec)
+        for node in [1, 2] as [UInt64] { world.set(node, .pause) }
+        try world.changeKey(to: 2)
+        world.passKeys(seconds: 2)
+        try #require(world.store.allTasks.contains { $0.nodeID == .none })
+        world.changeKey { $0.rollback = true }
+        world.passKeys(seconds: 2)
+        try #require(world.keyRollout.state == .rolledBack)
+        for node in [1, 2] as [UInt64] { world.set(node, .active) }
+        try world.changeKey(to: 3)
+        world.passKeys(seconds: 40)
+        #expect(world.keyRollout.state == .completed)
+    }
+
+    @Test func `a lost node's task is waited for also when its slot is scaled away`() throws {
+        var world = try World()
+        world.set(2, .down)
+        world.pass(milliseconds: 3000)
+        for replicas in [0, 2] as [UInt64] {
+            world.scale(replicas)
+            world.pass(milliseconds: 3000)
+        }
+        try world.changeKey(to: 2)
+        world.passKeys()
+        #expect(world.keyRollout.isAnnouncing && world.keyRollout.message.hasSuffix("conclave node rm n2"))
+        world.bringBack(2)
+        world.passKeys(seconds: 30)
+        #expect(world.keys == ["1 2 2", "1 2 2"])
+        #expect(!world.store.allTasks.contains { $0.state == .orphaned })
     }
 
     @Test func `a key that is taken back stays accepted for the overlap, if a task has signed with it`() throws {

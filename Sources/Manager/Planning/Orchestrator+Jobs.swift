@@ -74,7 +74,7 @@ extension Orchestrator {
                 isGone
                 ? occupied.tasks.filter { !$0.isAlive }
                 : TaskReaper.tasksToRemove(occupied, keeping: history, isCurrent: service.isOfLatestRun)
-            for task in removed where !isSilentMigration(task) {
+            for task in removed where !keepsRecord(of: task) {
                 guard !plan.isFull else { return false }
                 plan.editChange(task.id) { $0.remove = true }
             }

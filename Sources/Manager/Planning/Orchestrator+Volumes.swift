@@ -39,9 +39,6 @@ extension Orchestrator {
         return [AnySequence(keptSlots), AnySequence(others)].joined().lazy.map { Position(slot: $0) }
     }
 
-    /// Whether a task is the only record that a migration may still run on a silent node.
-    func isSilentMigration(_ task: StoredTask) -> Bool { task.isStep && view.store.silentNode(of: task) != nil }
-
     /// The slots to remove when a service is scaled down, if its volumes decide that; `nil`: they do not.
     func surplusSlotsByVolumes(_ held: [Occupied], _ count: Int, _ service: Service) -> [Occupied]? {
         guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return nil }

@@ -91,7 +91,7 @@ struct Orchestrator {
             let needed = [supervisor.firstAttempt(occupied)].compactMap(\.self) + tasksForReturn(occupied, supervisor)
             for task in TaskReaper.tasksToRemove(
                 occupied, keeping: history, and: needed, isCurrent: supervisor.isCurrent)
-            where !isSilentMigration(task) {
+            where !keepsRecord(of: task) {
                 guard !plan.isFull else { return false }
                 plan.editChange(task.id) { $0.remove = true }
             }
@@ -304,9 +304,10 @@ extension Orchestrator {
     ) {
         let desired = forgets ? TaskState.remove : .shutdown
         for task in occupied.tasks where task.desired < desired {
+            let isRemoved = forgets && !task.isAlive && !keepsRecord(of: task)
             plan.editChange(task.id) { change in
                 change.desired = desired
-                change.remove = forgets && !task.isAlive
+                change.remove = isRemoved
             }
         }
         positions[occupied.position] = nil
@@ -400,7 +401,7 @@ extension Orchestrator {
     private mutating func retryNewTasks(_ positions: [Occupied], _ service: Service, _ supervisor: UpdateSupervisor) {
         for var occupied in positions
         where occupied.hasRoomBeside && !occupied.active.contains(where: supervisor.isCurrent) {
-            guard !plan.isFull, let last = supervisor.attempts(occupied).last, last.hasEnded else { continue }
+            guard !plan.isFull, let last = supervisor.attempts(occupied).last, !last.isAlive else { continue }
             // Each try would stop the old task, whose kept volume the new one needs.
             let isCostly = view.store.successorProofs.stopsBeforeSuccessor(occupied.active[0], of: service)
             guard !isCostly || supervisor.failedStart(at: occupied) == nil else { continue }

@@ -81,6 +81,10 @@ extension Planner {
                 plan.wake(at: time)
                 continue
             }
+            if view.store.signingKeys.contains(source), let end = view.stoppingOrphan(using: source)?.end {
+                plan.wake(at: end)
+                continue
+            }
             guard !isOldVersionInUse(of: object, view) else { continue }
             plan.releases.append(
                 Release {

@@ -181,9 +181,9 @@ extension Planner {
         due.formUnion(store.globalServiceIDs)
     }
 
-    /// Whether a task may have to leave a node that has changed, or be replaced because of it.
+    /// Whether a task may have to leave a node that has changed, or be replaced or forgotten because of it.
     private func isConcerned(_ task: StoredTask, by node: Node?, _ store: ReplicatedStore) -> Bool {
-        guard !task.hasEnded else { return false }
+        guard !task.hasEnded else { return store.signingKeys.isOrphanWithKey(task) }
         guard let node, node.status?.state != .down, !node.isDrained, !crowdedOut.contains(task.id),
             let service = store.service(task.serviceID), let spec = service.spec?.task
         else { return true }

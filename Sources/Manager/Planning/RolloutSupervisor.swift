@@ -230,8 +230,10 @@ struct RolloutSupervisor {
     /// Keeps the first round of a signing key from ending while `KeyProgress` finds an obstacle, and says why.
     private mutating func awaitEveryTask() {
         let keys = view.store.keyProgress
-        guard let obstacle = keys.obstacle(toSwitching: rollout, ledger: view.ledger, at: view.time) else { return }
-        if case .overlap(_, let end) = obstacle { _ = batches.isBefore(end) }
+        let orphans = view.store.signingKeys.steps(of: rollout).map(\.source).compactMap(view.stoppingOrphan)
+        guard let obstacle = orphans.first ?? keys.obstacle(toSwitching: rollout, ledger: view.ledger, at: view.time)
+        else { return }
+        if let end = obstacle.end { _ = batches.isBefore(end) }
         let reason = keys.explanation(of: obstacle).abridged
         progress.state = .running
         progress.fault = Fault(text: reason)

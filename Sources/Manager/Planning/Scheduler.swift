@@ -167,7 +167,7 @@ struct Scheduler {
         // A lost node that returns stops its orphans, but the leader has given them up and is not told when they end.
         let slots = slots(of: task)
         let stopping = (slots.orphans[task.slot] ?? []).compactMap { row in
-            stopEnd(ofOrphan: row.value).map { (row.value, $0) }
+            view.stopEnd(ofOrphan: row.value).map { (row.value, $0) }
         }
         guard let end = stopping.map(\.1).max() else { return nil }
         let orphan = stopping[0].0
@@ -176,16 +176,6 @@ struct Scheduler {
         if mayFollow, case .success(let node) = tryNode(orphan.nodeID, for: task) { return .success(node) }
         plan.wake(at: end)
         return .failure(Obstacle())
-    }
-
-    /// Until when an orphan may still be stopping; `nil`: its node is away, or has been back for long enough.
-    private func stopEnd(ofOrphan orphan: StoredTask) -> Timestamp? {
-        guard let status = view.store.sharedNode(orphan.nodeID)?.value.status, status.state == .ready,
-            !view.isAhead(status.since)
-        else { return nil }
-        let end = status.since.adding(milliseconds: orphan.graceMilliseconds).adding(
-            milliseconds: PlanLimits.orphanMilliseconds)
-        return view.time < end ? end : nil
     }
 
     /// Gives a task the node that its data demands, or else the best node that suits it.

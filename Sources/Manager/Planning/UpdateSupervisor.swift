@@ -253,10 +253,11 @@ struct UpdateSupervisor {
         let attempts = attempts(occupied)
         // A task that was stopped through no fault of its own says nothing about the spec; its successor does.
         guard let first = attempts.first(where: { !wasTakenAway($0) }) else {
-            guard attempts.isEmpty else { return .underWay }
             guard occupied.active.contains(where: { !isCurrent($0) }) else {
-                return occupied.active.isEmpty && !occupied.stopping.isEmpty ? .underWay : .untouched
+                let awaitsSuccessor = !attempts.isEmpty || !occupied.stopping.isEmpty
+                return occupied.active.isEmpty && awaitsSuccessor ? .underWay : .untouched
             }
+            guard attempts.isEmpty else { return .underWay }
             // No update order allows a third task at one position.
             return startsFirst && !occupied.hasRoomBeside ? .underWay : .dirty
         }

@@ -12,10 +12,20 @@ package struct KeyProgress {
     package enum Obstacle {
         /// A task may still run on a node that is down.
         case absent(StoredTask)
+        /// Its node is back, and may need until `end` to stop it.
+        case stopping(StoredTask, end: Timestamp)
         /// A task has not confirmed the keys that it is due.
         case behind(StoredTask)
         /// The second round would push a key out of `NAME.previous` before its overlap has ended.
         case overlap(key: String, end: Timestamp)
+
+        /// When it ends by itself; `nil`: not by time.
+        package var end: Timestamp? {
+            switch self {
+            case .stopping(_, let end), .overlap(_, let end): end
+            case .absent, .behind: nil
+            }
+        }
     }
 
     let store: ReplicatedStore
@@ -59,6 +69,9 @@ package struct KeyProgress {
         case .absent(let task):
             return "task \(task.name) may still run without the new key on \(nodeName(of: task)), which is down; "
                 + "bring that node back, or conclave node rm \(nodeName(of: task))"
+        case .stopping(let task, let end):
+            return "no task signs with the new key until \(end.wholeSecondsText), since \(nodeName(of: task)) "
+                + "has returned, and may still be stopping the task \(task.name) that it had"
         case .behind(let task):
             return
                 "no task signs with the new key until task \(task.name) on \(nodeName(of: task)) has it, or has ended"

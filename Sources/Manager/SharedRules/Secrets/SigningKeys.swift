@@ -20,6 +20,11 @@ package struct SigningKeys {
         return store.secrets.read(id) { $0.spec?.applicationKey == .signing } == true
     }
 
+    /// Whether a task was given up with its node, and has a signing key.
+    package func isOrphanWithKey(_ task: StoredTask) -> Bool {
+        task.state == .orphaned && task.spec.secretIDs.contains { contains(.secret($0)) }
+    }
+
     /// The steps of a rollout that replace a signing key.
     package func steps(of rollout: Rollout) -> [RolloutStep] {
         rollout.steps.filter { $0.to != $0.from && contains($0.source) }
