@@ -16,8 +16,9 @@ title "/srv/shop/compose.yml"
 sed -n '/^```yaml$/,/^```$/{/^```/!p}' README.md | on_host 'mkdir /srv/shop && tee /srv/shop/compose.yml' ||
     die "the file could not be written"
 
-title "The README's commands"
-mapfile -t commands < <(sed -n 's/^host1\$ //p' README.md)
+title "The README's commands for one host"
+# The rest of the page needs a second host and a receiver of notifications.
+mapfile -t commands < <(sed -n '/^host2\$ /q; s/^host1\$ //p' README.md)
 for command in "${commands[@]}"; do
     typed=${command%%    # after a moment}
     shown "$typed"
