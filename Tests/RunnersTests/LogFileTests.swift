@@ -24,7 +24,8 @@ import Wire
     @Test func `a reader can't begin in the middle of a line, or of a long line's piece`() {
         append("one\npassword hunter2\n" + String(repeating: "x", count: 40_000) + "\n", at: 1)
         let log = LogFile(path: path, keptBytes: 1 << 20)
-        let starts = [4, 14, 21, 21 + 16_384, 21 + 20_000].map { (position: UInt64) in
+        let positions: [UInt64] = [4, 14, 21, 21 + 16_384, 21 + 20_000]
+        let starts = positions.map { position in
             var query = LogQuery()
             query.position = position
             return log.range(query).start

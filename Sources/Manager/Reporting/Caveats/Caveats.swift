@@ -53,17 +53,16 @@ package struct Caveats {
     }
 
     private func workloadCaveats(_ service: Service) -> [String] {
-        switch service.kind {
-        case .grant: grantCaveats(service)
-        case .service, .job:
-            portCaveats(service) + loginCaveats(service) + volumeCaveats(service) + updateCaveats(service)
-                + documentCaveats(service)
-                + [
-                    holdCaveat(service), blindVerificationCaveat(service), crowdingCaveat(service),
-                    fatalSignalCaveat(service), constraintCaveat(service), stopCaveat(service),
-                ].compactMap(
-                    \.self)
-        }
+        guard service.kind != .grant else { return grantCaveats(service) }
+        let lists = [
+            portCaveats(service), loginCaveats(service), volumeCaveats(service), updateCaveats(service),
+            documentCaveats(service),
+        ]
+        let single = [
+            holdCaveat(service), blindVerificationCaveat(service), crowdingCaveat(service),
+            fatalSignalCaveat(service), constraintCaveat(service), stopCaveat(service),
+        ]
+        return Array(lists.joined()) + single.compactMap(\.self)
     }
 
     private func grantCaveats(_ grant: Service) -> [String] {
