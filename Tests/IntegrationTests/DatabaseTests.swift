@@ -35,6 +35,13 @@ struct DatabaseTests {
         try rig.control("daemon", [home])
         try hosts.expectRows(after: "a reboot")
 
+        // The update comes before the node has noticed that its engine is gone.
+        try rig.engines[home]?.kill()
+        try rig.must(1, hosts.nextDeploy("") + " && sleep 2")
+        try rig.engines[home]?.again()
+        try rig.waitFor(1, "conclave service inspect --format '{{.UpdateStatus.State}}' shop_db | grep -x completed")
+        try hosts.expectRows(after: "an update while the engine was dead")
+
         let drained = try rig.must(on: "m1", "conclave node update --availability drain \(home)")
         #expect(drained.contains("service shop_db stops, and waits: volume shop_data is on node \(home)"))
         try hosts.expectWaiting("volume shop_data is on node \(home), which is drained")

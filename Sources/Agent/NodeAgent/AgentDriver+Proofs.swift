@@ -14,8 +14,9 @@ extension AgentDriver {
     func proveSuccessor(_ question: NextImage, _ credentials: SecretBox?) {
         examineData(of: question.successor ?? StoredTask()) { [self] _, doubt in
             guard let doubt else { return proveStart(question, credentials) }
+            guard !doubt.reason.isOfNode else { return answerProof(question, fault: doubt) }
             let advice = "conclave volume ls shows the command that confirms it"
-            answerProof(question, fault: Fault(text: "\(doubt); \(advice)"), isNoPull: true)
+            answerProof(question, fault: Fault(text: "\(doubt.text); \(advice)"), isNoPull: true)
         }
     }
 

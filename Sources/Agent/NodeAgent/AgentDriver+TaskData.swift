@@ -43,7 +43,7 @@ extension AgentDriver {
     private func comparePlaces(of task: StoredTask, done: @escaping (StoredTask) -> Void) {
         examineData(of: task) { [self] found, fault in
             if let fault {
-                return stepAgent(.runner(task.id, .program(.failed(reason: Fault(.volumeAway, text: fault)))))
+                return stepAgent(.runner(task.id, .program(.failed(reason: Fault(.volumeAway, text: fault.text)))))
             }
             var checked = task
             checked.places = found
@@ -51,16 +51,18 @@ extension AgentDriver {
         }
     }
 
-    /// - Parameter done: gets the facts of the task's own places, and why the task must not start, if it must not.
-    func examineData(of task: StoredTask, done: @escaping ([PlaceFacts], String?) -> Void) {
+    /// - Parameter done: gets the facts of the task's own places, and why the task must not start, if it must not. That is
+    ///   the engine's failure if a container's engine has not answered, even before the node knows that it is down.
+    func examineData(of task: StoredTask, done: @escaping ([PlaceFacts], Fault?) -> Void) {
         let rules = task.volumeRules ?? VolumeRules()
         let others = rules.shares + rules.needed.map(\.name)
         guard !task.places.isEmpty || !others.isEmpty else { return done([], nil) }
-        examineForTask(task.places.map(\.name) + others) { [self] found, engine in
-            let fault =
+        examineForTask(task.places.map(\.name) + others) { [self] found, listed in
+            let doubt =
                 zip(task.places, found).lazy.compactMap { Self.doubt(about: $1, expecting: $0.identity) }.first
-                ?? missingShare(among: rules.shares) ?? Self.missingVolume(among: rules.needed, engine)
-            done(Array(found.prefix(task.places.count)), fault)
+                ?? missingShare(among: rules.shares) ?? Self.missingVolume(among: rules.needed, listed)
+            let reason: FaultReason = listed == nil && task.spec?.container != nil ? .engineFailed : .unspecified
+            done(Array(found.prefix(task.places.count)), doubt.map { Fault(reason, text: $0) })
         }
     }
 
