@@ -51,14 +51,15 @@ struct ComposeMergeTests {
         let specs = list.services.compactMap(\.service?.spec)
         // The reference lists this difference: Compose does not reset an entry of a list.
         let hasReset = project.files.values.contains { $0.contains("R: !reset") }
-        // After a reset in an included file, we then take the value of the next included file.
-        let hasIncludedReset = project.files.contains { $0.key.contains("part/") && $0.value.contains("R: !reset") }
+        // Another file's value may then show through, which is allowed only if the deploy has told of that reset.
+        let lines = deploy.all.split(separator: "\n")
+        let isTold = lines.contains { $0.contains("Unlike in Compose, !reset") && $0.contains("environment.R") }
         let differences = ServiceFacts.differences(specs, from: theirs).filter {
             let isOfReset = hasReset && $0.ours == nil
-            return $0.fact != "$R" || !(isOfReset || hasIncludedReset)
+            return $0.fact != "$R" || !(isOfReset || isTold)
         }
         if !differences.isEmpty { Issue.record("project \(number) differs: \(differences)\n\(project)") }
-        let isNamed = deploy.all.split(separator: "\n").contains { $0.hasPrefix("Left out") && $0.contains("shop_web") }
+        let isNamed = lines.contains { $0.hasPrefix("Left out") && $0.contains("shop_web") }
         #expect(isNamed == (theirs[object: "services"]["web"] == nil), "project \(number): \(deploy.all)")
         // Only the services are compared. `stack rm` would also purge the secrets, which costs as much as the deploy.
         for spec in specs { _ = try client.sendRequest(.deleteService(DeleteObject { $0.reference = spec.name })) }
