@@ -119,8 +119,13 @@ extension AgentDriver {
         placeIfGranted(task)
         guard task.spec?.container == nil, task.kind != .grant else {
             // A container has its own users; its files belong to its user 0, as in Swarm. A grant's belong to root.
-            let root = runner(for: task.spec).containerEngine?.rootOwner ?? (uid: 0, gid: 0)
-            return recordTask(task, files, credentials, as: UserTable.User(uid: root.uid, gid: root.gid))
+            guard let engine = runner(for: task.spec).containerEngine else {
+                return recordTask(task, files, credentials, as: UserTable.User(uid: 0, gid: 0))
+            }
+            return engine.refreshSettings { [self] in
+                let root = engine.rootOwner
+                recordTask(task, files, credentials, as: UserTable.User(uid: root.uid, gid: root.gid))
+            }
         }
         let plan = plan
         let world = environment.files

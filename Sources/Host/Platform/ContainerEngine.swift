@@ -17,6 +17,9 @@ package protocol ContainerEngine: AnyObject {
     var unnamedVolumes: (any UnnamedVolumeKeeper)? { get }
     /// The targets that mounts keep, although their links are no longer followed.
     var keptLinks: [KeptLink] { get }
+    /// Calls `done` once a new container would get the settings of the engine that answers now, and not those of one
+    /// that has been restarted since. May answer inside the call.
+    func refreshSettings(done: @escaping () -> Void)
     /// The host's IDs of user 0 and group 0 in a new container.
     var rootOwner: (uid: UInt32, gid: UInt32) { get }
     /// Asks the engine afresh; `nil`: it does not answer. May answer inside the call.

@@ -20,6 +20,8 @@ extension ContainerRunner: ContainerEngine {
     package var keptLinks: [KeptLink] { binds.refusedLinks }
     package var rootOwner: (uid: UInt32, gid: UInt32) { finder.contact?.rootOwner ?? (0, 0) }
 
+    package func refreshSettings(done: @escaping () -> Void) { finder.whenCurrent(done) }
+
     package func listPlaces(done: @escaping (EnginePlaces?) -> Void) {
         guard unavailable == nil, let engine else { return done(nil) }
         engine.send(.listVolumes) { [weak self] volumes in

@@ -24,6 +24,14 @@ import Testing
         #expect(isMet)
     }
 
+    private func waitWithoutLoop(until condition: () -> Bool) throws {
+        let deadline = ContinuousClock.now + scaled(Duration.seconds(30))
+        while !condition() {
+            try #require(ContinuousClock.now < deadline)
+            usleep(5000)
+        }
+    }
+
     @Test func `a node waits for the engine that has its volumes, unless it is given another`() throws {
         let (scratch, host) = (Scratch(), TestHost(cgroups: NoCgroups()))
         let podman = FakeEngine.Answer.status(200, #"{"ApiVersion":"1.41","Components":[{"Name":"Podman Engine"}]}"#)
@@ -65,31 +73,65 @@ import Testing
         #expect(node.runner.unavailable?.hasSuffix("it must run as root") == true)
     }
 
-    @Test func `under socket activation the limits are those of the process that answers`() throws {
-        let (scratch, host) = (Scratch(), TestHost(cgroups: NoCgroups()))
+    /// An engine whose socket belongs to the returned process. A child of that answers, with this limit on processes.
+    private func spawnEngine(at path: String, processes: Int, on host: TestHost) throws -> any ProcessHandle {
         let script = #"""
-            import contextlib, os, resource, socket, sys
+            import contextlib, os, resource, signal, socket, sys
             listener = socket.create_server(sys.argv[1], family=socket.AF_UNIX)
-            if os.fork():
+            signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+            if child := os.fork():
+                signal.sigtimedwait({signal.SIGTERM}, 300)
+                os.kill(child, signal.SIGKILL)
                 os.wait()
+                os.remove(sys.argv[1])
                 sys.exit()
-            resource.setrlimit(resource.RLIMIT_NPROC, (4321, 4321))
+            resource.setrlimit(resource.RLIMIT_NPROC, (int(sys.argv[2]),) * 2)
             listener.settimeout(120)
             while True:
                 with listener.accept()[0] as client, contextlib.suppress(OSError):
                     client.recv(4096)
                     client.sendall(b'HTTP/1.1 200 OK\r\nContent-Length: 21\r\n\r\n{"ApiVersion":"1.41"}')
             """#
+        let arguments = ["/usr/bin/python3", "-c", script, path, "\(processes)"]
+        return try host.processes.spawn(SpawnRequest(program: arguments[0], arguments: arguments, environment: []))
+    }
+
+    private func end(_ engine: any ProcessHandle, on host: TestHost) throws {
+        var isOver = false
+        engine.onExit { _ in isOver = true }
+        try engine.signal(SIGTERM)
+        wait(on: host) { isOver }
+    }
+
+    @Test func `under socket activation the limits are those of the process that answers`() throws {
+        let (scratch, host) = (Scratch(), TestHost(cgroups: NoCgroups()))
         let path = "\(scratch.path)/engine.sock"
-        let owner = try host.processes.spawn(
-            SpawnRequest(
-                program: "/usr/bin/python3", arguments: ["/usr/bin/python3", "-c", script, path], environment: []))
+        let engine = try spawnEngine(at: path, processes: 4321, on: host)
         let finder = search([path], scratch, host)
         wait(on: host) { finder.reason == nil }
         #expect(finder.contact?.limits.processes == 4321)
-        var isOver = false
-        owner.onExit { _ in isOver = true }
-        owner.killWithGroup()
-        wait(on: host) { isOver }
+        try end(engine, on: host)
+    }
+
+    @Test func `an engine that was restarted between two polls is examined before its settings are used`() throws {
+        let (scratch, host) = (Scratch(), TestHost(cgroups: NoCgroups()))
+        let path = "\(scratch.path)/engine.sock"
+        let first = try spawnEngine(at: path, processes: 4321, on: host)
+        let finder = search([path], scratch, host)
+        wait(on: host) { finder.reason == nil }
+        var isCurrent = false
+        finder.whenCurrent { isCurrent = true }
+        #expect(isCurrent)
+
+        // The loop stands still meanwhile, so no poll can notice the restart.
+        try first.signal(SIGTERM)
+        try waitWithoutLoop { unsafe access(path, F_OK) != 0 }
+        let second = try spawnEngine(at: path, processes: 1234, on: host)
+        try waitWithoutLoop { !host.processes.children(of: second.pid).isEmpty }
+        var limits: EngineLimits?
+        finder.whenCurrent { limits = finder.contact?.limits }
+        wait(on: host) { limits != nil }
+        #expect(limits?.processes == 1234)
+        try end(second, on: host)
     }
 }

@@ -33,6 +33,11 @@ package struct EngineContact {
         refusal = info?.isRootless == true ? Self.rootless : Self.isInOtherMountNamespace(pid) ? Self.apart : nil
     }
 
+    /// Whether the process that answered is gone. That is never known of one outside our PID namespace.
+    func hasEnded(on host: any Host) -> Bool {
+        pid > 0 && (try? host.processes.adoptProcess(pid: pid, startTime: nil)) == nil
+    }
+
     /// Pings `socket`, and examines the engine unless it is the `known` one.
     static func make(
         at socket: SocketAddress, known: EngineContact?, on host: any Host, done: @escaping Engine.Answer<EngineContact>

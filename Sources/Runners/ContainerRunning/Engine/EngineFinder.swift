@@ -30,6 +30,8 @@ package final class EngineFinder {
     package private(set) var isKnown: Bool
     private(set) var isPolling = false
     private var waiting: [() -> Void] = []
+    /// `nil`: a poll is under way, or none has begun.
+    private var nextPoll: (any Platform.Timer)?
     private var lastLine = ""
 
     /// The interval between polls. A Podman that its socket has started ends after 5 s without a request.
@@ -70,6 +72,16 @@ package final class EngineFinder {
         if isKnown { host.time.after(.zero, body) } else { waiting.append(body) }
     }
 
+    /// Calls `body` once `contact` describes the process that answers now, or `reason` says that none does.
+    ///
+    /// An engine is restarted to give it other settings, and that can take less time than the pause between two polls.
+    /// A container that was planned with the earlier settings would keep them for life.
+    func whenCurrent(_ body: @escaping () -> Void) {
+        guard reason == nil, contact?.hasEnded(on: host) == true else { return body() }
+        waiting.append(body)
+        if nextPoll != nil { pollEngines() }
+    }
+
     /// Binds the node to its present engine, before that gets a container. Only the first call waits for the disk.
     func rememberEngine() throws(SystemError) {
         guard let engine = contact?.engine else { return }
@@ -83,7 +95,10 @@ package final class EngineFinder {
 
     // MARK: - Polling
 
-    private func pollEngines() { probeSockets((socket.map { [$0] } ?? options.sockets)[...], reasons: []) }
+    private func pollEngines() {
+        nextPoll.take()?.cancel()
+        probeSockets((socket.map { [$0] } ?? options.sockets)[...], reasons: [])
+    }
 
     /// Tries the sockets in order.
     private func probeSockets(_ rest: ArraySlice<SocketAddress>, reasons: [String]) {
@@ -126,7 +141,7 @@ package final class EngineFinder {
         }
         for body in exchange(&waiting, with: []) { body() }
         if newReason != oldReason { changed() }
-        host.time.after(Self.pause) { [weak self] in self?.pollEngines() }
+        nextPoll = host.time.after(Self.pause) { [weak self] in self?.pollEngines() }
     }
 
     private func logOnce(_ line: String) { if exchange(&lastLine, with: line) != line { inform(line) } }

@@ -325,6 +325,7 @@ extension SimulatedRunner {
     package var volumesFault: Fault? { nil }
     package var images: (any ImageKeeper)? { nil }
     package var keptLinks: [KeptLink] { [] }
+    package func refreshSettings(done: @escaping () -> Void) { done() }
     package var rootOwner: (uid: UInt32, gid: UInt32) { (0, 0) }
     package func surveyEngine(examining ids: Set<String>, done: @escaping (EngineSurvey) -> Void) { done(.noEngine) }
     package func hasMoved(_ tag: String, from image: String, done: @escaping (Bool) -> Void) { done(false) }
