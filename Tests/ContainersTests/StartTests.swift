@@ -5,6 +5,7 @@ import Text
 
 @Suite struct StartTests {
     private let found = ContainerLifecycle.Event.programSought(.found(TestContainer.program, hasWatchdog: false))
+    private let lostStart = Fault(.engineFailed, text: "the container was never started")
 
     @Test func `a program is recorded with its image's stop signal before it is reported`() {
         let container = TestContainer.starting()
@@ -22,8 +23,8 @@ import Text
         #expect(container.answer(.silence) == [.ask(.inspectContainer("c1"))])
         container.now = .zero + .seconds(3600)
         #expect(container.answer(.silence) == [.pause])
-        #expect(
-            container.answer(.done, .state("created")) == [.report(.failed(reason: "the container was never started"))])
+        #expect(container.answer(.done, .state("created")) == [.report(.failed(reason: lostStart))])
+        #expect(lostStart.reason.isOfNode)
     }
 
     @Test(arguments: [404, 409])
@@ -48,9 +49,18 @@ import Text
             container.step(.programSought(.wronglyMounted("why"))) == [.killProgram, .report(.failed(reason: "why"))])
     }
 
-    @Test func `a container that is stopped while it starts is removed, and killed if it starts anyway`() {
+    @Test func `a container that is stopped while it starts gets its stop signal once it runs`() {
         let container = TestContainer.starting()
-        #expect(container.step(.stop(grace: .seconds(10))) == [.send(.removeContainer("c1"))])
+        #expect(container.step(.stop(grace: .seconds(10))) == [.startTimer(.grace, .seconds(10))])
+        container.answer(.done, .state("running"))
+        #expect(container.step(found).suffix(2) == [.report(.started(pid: 7)), .signalProgram(2)])
+        #expect(container.step(.timerFired(.grace)) == [.killProgram])
+    }
+
+    @Test func `a container that still starts after its grace period is removed, and killed if it starts anyway`() {
+        let container = TestContainer.starting()
+        container.step(.stop(grace: .seconds(10)))
+        #expect(container.step(.timerFired(.grace)) == [.send(.removeContainer("c1"))])
         container.answer(.done, .state("running"))
         #expect(container.step(found).last == .killProgram)
     }
@@ -93,7 +103,7 @@ import Text
 
         let prepared = TestContainer()
         prepared.step(.adopt(record("boot old", "id c1"), networks: []))
-        #expect(prepared.answer(.done, .state(status)) == [.report(.failed(reason: "the container was never started"))])
+        #expect(prepared.answer(.done, .state(status)) == [.report(.failed(reason: lostStart))])
     }
 
     @Test func `a task without a record fails after the call that adopts it`() {

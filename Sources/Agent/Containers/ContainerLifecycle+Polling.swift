@@ -43,8 +43,10 @@ extension ContainerLifecycle {
         // difference matters: a program that never began has touched no data.
         case .found(let found) where !found.hasRun && record?.program != nil:
             return reportEnd(-1, "the exit status is unknown: the engine has reset the container, as after a reboot")
-        case .found(let found) where !found.hasRun:
-            return reportFailure(found.error.isEmpty ? "the container was never started" : .refusedStart(found.error))
+        // An engine that refuses a start gives a reason. Without one it has lost the request, which is not the task's fault.
+        case .found(let found) where !found.hasRun && found.error.isEmpty:
+            return reportFailure(Fault(.engineFailed, text: "the container was never started"))
+        case .found(let found) where !found.hasRun: return reportFailure(.refusedStart(found.error))
         // Podman 4 never reports an out-of-memory kill, and Docker may report it after the exit.
         case .found(let found)
         where found.exitCode == Self.killCode && !found.ranOutOfMemory && found.error.isEmpty && !isKilled:

@@ -96,7 +96,11 @@ extension ContainerLifecycle {
         hasProgram = true
         var effects: [Effect] = hasWatchdog ? [] : [.spawnWatchdog]
         effects += [.watchProgram, .report(.started(pid: program.pid))]
-        if isKilled { effects.append(.killProgram) }
+        if isKilled {
+            effects.append(.killProgram)
+        } else if isInGracePeriod {
+            effects.append(.signalProgram(stopSignal))
+        }
         return effects
     }
 

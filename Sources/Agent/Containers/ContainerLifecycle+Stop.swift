@@ -8,12 +8,15 @@ extension ContainerLifecycle {
     /// The delay between a kill and an attempt to unpause a container that survived it.
     private static let unpauseDelay = Duration.seconds(1)
 
+    /// A program runs, and may write data, for a while before the engine says that it has started. So a container that is
+    /// starting gets its grace period too, and its signal as soon as its program is found.
     mutating func stopProgram(grace: Duration) -> [Effect] {
         guard !isInGracePeriod else { return [] }
-        guard isRunning else { return killProgram() }
+        guard isRunning || isStarting else { return killProgram() }
         isInGracePeriod = true
         // Process 1 of a PID namespace ignores signals for which it has no handler.
-        return [.signalProgram(stopSignal), .startTimer(.grace, grace)]
+        let deadline = Effect.startTimer(.grace, grace)
+        return isRunning ? [.signalProgram(stopSignal), deadline] : [deadline]
     }
 
     /// A container that is just starting may still start, and is killed then.

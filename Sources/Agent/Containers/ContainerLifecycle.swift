@@ -141,6 +141,8 @@ extension ContainerLifecycle {
     /// Whether the task was reported as started, and not yet as ended.
     package var isRunning: Bool { hasProgram && !isOver }
 
+    var isStarting: Bool { if case .starting = state { true } else { false } }
+
     var isOver: Bool {
         switch state {
         case .idle, .preparing, .ready, .starting, .running, .exiting, .explainingKill: false

@@ -44,7 +44,7 @@ import Wire
         #expect(node.end(task) == .ended(code: 137, reason: ""))
     }
 
-    @Test func `a task that is stopped while starting is killed even if the engine refuses to remove it`() throws {
+    @Test func `a task that is killed while starting ends even if the engine refuses to remove it`() throws {
         var inside: Inside?
         let (node, engine) = try fakeNode { request in
             if request.line.hasPrefix("DELETE /v1.41/containers/c1"), inside?.isOver == false {
@@ -56,7 +56,7 @@ import Wire
         let task = try node.launch("true")
         try node.prepare(task)
         node.begin(task)
-        node.runner.stopTask(task.task, grace: .seconds(10))
+        node.runner.killTask(task.task)
         #expect(node.end(task) == .ended(code: 137, reason: ""))
         #expect(!engine.asked("DELETE /v1.41/containers/c1").isEmpty)
     }

@@ -42,7 +42,7 @@ final class ContainerChecks {
             if record?.program == nil { return simulation.count(.adoptedThroughEngine) }
             if !simulation.engine.isUp { simulation.count(.adoptedWithoutEngine) }
             daemon.after(1) { [self] in task.require(reported != .nothing, "E7: a recorded program is not adopted") }
-        case .stop(let grace): allowKill(after: reported == .started ? grace.milliseconds : 0)
+        case .stop(let grace): allowKill(after: grace.milliseconds)
         case .kill: allowKill(after: 0)
         case .abandonPull: break
         case .cleanUp:
@@ -124,7 +124,7 @@ final class ContainerChecks {
             if pid == 0 { simulation.count(.endedBeforeFound) }
             guard killTime < .max else { return }
             simulation.count(.stoppedWhileStarting)
-            requireDeath(after: 0)
+            requireDeath(after: killTime - min(killTime, simulation.milliseconds))
         case .ended(let code, let reason):
             task.require(reported == .started, "E2: an end is reported out of order")
             task.require(!task.isAlive, "E3: a live program is reported as ended")
