@@ -486,6 +486,20 @@ private struct LogBatchView: Equatable {
         }
     }
 
+    @Test func `snapshots that a start after damage has kept are removed once the doubt has ended`() {
+        var bench = Bench()
+        bench.core = Persistence(named: nil, leftovers: ["damaged.csnap"])
+        var state = HardState(term: Term(2))
+        state.doubt = LogPosition(term: Term(1), index: Index(9))
+        _ = bench.step(.issued(bench.batch(1...5, state: state)))
+        #expect(bench.step(.written).removed.isEmpty)
+        state.doubt = nil
+        #expect(bench.step(.issued(bench.batch(6...9, state: state))).removed.isEmpty)
+        #expect(bench.step(.written).removed == ["damaged.csnap"])
+        _ = bench.step(.issued(bench.batch(state: HardState(term: Term(3)))))
+        #expect(bench.step(.written).removed.isEmpty)
+    }
+
     @Test func `an idle member tries again to replace a snapshot that can't be read`() {
         var bench = Bench()
         bench.core = Persistence(named: Bench.mark(5))

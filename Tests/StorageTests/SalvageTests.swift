@@ -85,6 +85,19 @@ import Testing
         #expect(try salvage(log).store.index == last)
     }
 
+    @Test func `a start keeps a damaged snapshot as a leftover, and names the damaged chunk`() throws {
+        let writer = try LogWriter.open(
+            log, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: 65_536, random: SplitMix(seed: 1)
+        ).writer
+        try writer.syncTail([MemberID(2): LogPosition(term: Term(1), index: last)])
+        #expect(try open(snapshots.copy()).leftovers.isEmpty)
+        let name = try #require(snapshots.list().first)
+        snapshots.flip(name, at: LogLimits.pageBytes + 50, mask: 1)
+        let found = try open(snapshots)
+        #expect(found.log.damage?.file == name && found.log.damage?.offset == LogLimits.pageBytes)
+        #expect(try found.leftovers == [name] && snapshots.list() == [name])
+    }
+
     @Test func `entries from an earlier term than the snapshot's are not applied after it`() throws {
         var store = ReplicatedStore()
         for var entry in entries.prefix(30) {
@@ -116,6 +129,17 @@ import Testing
             log.copy(), snapshots: snapshots, identity: identity, keys: keys, segmentBytes: 65_536)
     }
 
+    @Test func `a summary reports a damaged copy, and counts the snapshot once`() throws {
+        let name = try #require(snapshots.list().first)
+        let copy = SnapshotCopy(snapshots, of: name)
+        while try !copy.copyNextPortion() {}
+        let whole = try LogSummary(log: log, snapshots: snapshots, keys: keys)
+        #expect(whole.damage.isEmpty && whole.snapshots.map(\.name) == [name])
+        snapshots.flip(SnapshotCopy.name(of: name), at: LogLimits.pageBytes + 50, mask: 1)
+        let damaged = try LogSummary(log: log, snapshots: snapshots, keys: keys)
+        #expect(damaged.damage.map(\.file) == [SnapshotCopy.name(of: name)])
+    }
+
     @Test func `a lone member starts from its snapshot's copy, whichever byte of the original is damaged`() throws {
         let name = try #require(snapshots.list().first)
         let copy = SnapshotCopy(snapshots, of: name)
@@ -126,7 +150,7 @@ import Testing
             disk.flip(name, at: offset, mask: 1)
             let found = try open(disk)
             #expect(found.store.stateHash == hashes[middle] && found.log.damage == nil, "byte \(offset)")
-            #expect(try disk.list() == [name])
+            #expect(try disk.list() == [name] && found.restored == name)
             disk.flip(name, at: offset, mask: 1)
             #expect(throws: LogError.self, "byte \(offset)") { try open(disk) }
         }

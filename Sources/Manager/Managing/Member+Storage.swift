@@ -227,36 +227,6 @@ extension Member {
             })
     }
 
-    private func scrubSnapshot(_ mark: LogMark) {
-        let keys = keys(toRead: mark)
-        let source = SnapshotSource { [files = snapshots.reopened, identity] () throws(LogError) in
-            try SnapshotReader(files, identity: identity, keys: keys, name: SnapshotFile.name(mark))
-        }
-        scrubSnapshot(mark, source, upTo: SnapshotWriting.portionBytes)
-    }
-
-    private func scrubSnapshot(_ mark: LogMark, _ source: SnapshotSource, upTo offset: UInt64) {
-        snapshotting.submit(
-            { Result { () throws(LogError) in try source.nextPortion(from: offset) } },
-            done: { [weak self] result in
-                guard let self, !isStopped else { return }
-                switch result {
-                case .success(.some): return scrubSnapshot(mark, source, upTo: offset + SnapshotWriting.portionBytes)
-                case .success(nil): break
-                // An error such as too many open files says nothing about the snapshot.
-                case .failure(.failed(_, let code)) where code != FileError.unreadableCode: break
-                case .failure(let error): foundUnreadable(mark, error)
-                }
-                stepStorage(.scrubbed(mark))
-            })
-    }
-
-    func foundUnreadable(_ mark: LogMark, _ error: LogError) {
-        let why = Failure(logError: error, stateDirectory: stateDirectory).message
-        logger.error("a snapshot can't be read; taking a new one: \(why)")
-        stepStorage(.unreadable(mark))
-    }
-
     private func removeSnapshots(_ names: [String]) {
         let files = snapshots
         snapshotting.submit(
@@ -303,7 +273,7 @@ final class Discarded<Value>: @unchecked Sendable {
 }
 
 /// A snapshot on its way to the disk. Created on the loop, used only on the snapshots' thread.
-private final class SnapshotWriting: @unchecked Sendable {
+final class SnapshotWriting: @unchecked Sendable {
     enum Progress: Sendable {
         case more
         case done(LogMark)

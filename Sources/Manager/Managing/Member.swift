@@ -142,7 +142,7 @@ package final class Member {
         store = recovered.store
         let log = recovered.log
         let hardState = log.hardState(of: identity.member)
-        persistence = Persistence(named: log.snapshot)
+        persistence = Persistence(named: log.snapshot, leftovers: recovered.leftovers)
         var mark = log.snapshot?.snapshotMark ?? SnapshotMark()
         mark.configuration = log.snapshot?.configuration ?? log.configuration ?? initialConfiguration ?? Configuration()
         consensus = Consensus(
@@ -156,6 +156,9 @@ package final class Member {
             logger.error(
                 "part of the log is damaged; missing entries will be fetched from the other managers",
                 ["file": damage.file, "offset": String(damage.offset)])
+        }
+        if let file = recovered.restored {
+            logger.error("a snapshot was damaged or missing, and its second copy has replaced it", ["file": file])
         }
         if let rule = store.brokenInvariant() {
             logger.error("the state is inconsistent; using it anyway, but please report this", ["rule": rule])

@@ -137,6 +137,11 @@ package struct SnapshotFile {
         }
     }
 
+    /// The finished snapshots, whole or damaged, other than `named`.
+    package static func listUnnamed(_ files: any SegmentFiles, except named: [String]) throws(LogError) -> [String] {
+        try listFiles(files, except: named).filter { $0.hasSuffix(".csnap") }
+    }
+
     /// Removes the files that no mark names: other snapshots with their copies, and unfinished ones.
     package static func removeUnnamed(_ files: any SegmentFiles, keeping keep: [String]) throws(LogError) {
         try remove(listFiles(files, except: keep), files)

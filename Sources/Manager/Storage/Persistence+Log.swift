@@ -93,8 +93,16 @@ extension Persistence {
 
     /// Reports the oldest `count` batches as durable.
     private mutating func reportStored(_ count: Int, _ effects: inout [Effect]) {
+        removeLeftovers(after: waiting.prefix(count), &effects)
         for batch in waiting.prefix(count) { effects.append(.stored(batch)) }
         waiting.removeFirst(count)
+    }
+
+    /// A hard state without a doubt shows that the damage is repaired. The log's void segments go at the same moment.
+    private mutating func removeLeftovers(after stored: ArraySlice<Consensus.Batch>, _ effects: inout [Effect]) {
+        guard !leftovers.isEmpty, let state = stored.compactMap(\.hardState).last, state.doubt == nil else { return }
+        effects.append(.remove(leftovers))
+        leftovers = []
     }
 
     // MARK: - A full disk

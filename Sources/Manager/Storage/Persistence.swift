@@ -137,6 +137,8 @@ package struct Persistence: Sendable {
     var installing: LogMark?
     /// The complete snapshot files, each with its number of readers.
     var files: [File]
+    /// The snapshots that a start after damage has kept, until the member has its entries back.
+    var leftovers: [String]
     var load = WriteLoad()
     /// Bytes of the entries applied since the last local snapshot began, or since the start.
     var appliedBytes = 0
@@ -227,9 +229,12 @@ package struct Persistence: Sendable {
         }
     }
 
-    /// - Parameter named: the snapshot that the recovered log names; the store was loaded from it.
-    package init(named: LogMark?) {
+    /// - Parameters:
+    ///   - named: the snapshot that the recovered log names; the store was loaded from it.
+    ///   - leftovers: the other snapshots that a start after damage has kept.
+    package init(named: LogMark?, leftovers: [String] = []) {
         self.named = named
+        self.leftovers = leftovers
         applied = named?.index ?? .zero
         files = named.map { [File($0)] } ?? []
     }
@@ -262,6 +267,8 @@ package struct Persistence: Sendable {
             takeSnapshotIfDue(&effects)
         case .scrubbed(let mark):
             ticksUnscrubbed = 0
+            // A lone member's second copy may have been removed since. One that is still there is not written again.
+            copied = Bytes()
             step(.read(mark), &effects)
         case .reading(let mark): changeReaders(mark, by: 1)
         case .read(let mark):

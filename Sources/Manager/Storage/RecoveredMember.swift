@@ -8,6 +8,10 @@ package struct RecoveredMember {
     package let writer: LogWriter
     package let log: RecoveredLog
     package let store: ReplicatedStore
+    /// After damage, the snapshots that the log does not name. A recovery may need them, so they stay for now.
+    package let leftovers: [String]
+    /// The snapshot that was damaged or missing, and has been replaced by its second copy.
+    package let restored: String?
 
     /// Opens log and snapshot, and removes the snapshots that the log does not name.
     ///
@@ -22,8 +26,10 @@ package struct RecoveredMember {
         random: () -> any RandomNumberGenerator = { SecureGenerator() }
     ) throws(LogError) -> RecoveredMember {
         var distrusted: LogMark?
+        var restored: String?
+        var damagedOffsets: [String: Int] = [:]
         while true {
-            let opened: (writer: LogWriter, log: RecoveredLog)
+            var opened: (writer: LogWriter, log: RecoveredLog)
             do throws(LogError) {
                 opened = try LogWriter.open(
                     log, snapshots: snapshots, identity: identity, keys: keys, segmentBytes: segmentBytes,
@@ -31,6 +37,7 @@ package struct RecoveredMember {
                     hasBegun: hasBegun)
             } catch {
                 guard case .lost(let file, _) = error, try SnapshotCopy.restore(file, snapshots) else { throw error }
+                restored = file
                 distrusted = nil
                 continue
             }
@@ -43,7 +50,8 @@ package struct RecoveredMember {
                 }
             } catch {
                 switch error {
-                case .corrupt, .missing, .failed(_, FileError.unreadableCode): break
+                case .corrupt(let file, let offset): damagedOffsets[file] = offset
+                case .missing, .failed(_, FileError.unreadableCode): break
                 default: throw error
                 }
                 guard let mark = opened.log.snapshot, distrusted != mark else { throw error }
@@ -51,8 +59,15 @@ package struct RecoveredMember {
                 continue
             }
             if let name { try SnapshotFile.synchronise(name, snapshots) }
-            if opened.log.damage == nil { try SnapshotFile.removeUnnamed(snapshots, keeping: name.map { [$0] } ?? []) }
-            return RecoveredMember(writer: opened.writer, log: opened.log, store: store)
+            // The log knows which snapshot is damaged, but not where.
+            if let file = opened.log.damage?.file, let offset = damagedOffsets[file] {
+                opened.log.damage?.offset = offset
+            }
+            let named = name.map { [$0] } ?? []
+            if opened.log.damage == nil { try SnapshotFile.removeUnnamed(snapshots, keeping: named) }
+            let leftovers = opened.log.damage == nil ? [] : try SnapshotFile.listUnnamed(snapshots, except: named)
+            return RecoveredMember(
+                writer: opened.writer, log: opened.log, store: store, leftovers: leftovers, restored: restored)
         }
     }
 }

@@ -122,9 +122,10 @@ package struct LogSummary: Sendable {
     private mutating func summariseSnapshots(_ files: any SegmentFiles, _ keys: LogKeys?) throws(LogError) {
         let names: [String]
         do throws(FileError) { names = try files.list() } catch { throw LogError(error, "snapshots") }
-        for name in names where name.hasSuffix(".csnap") {
+        for name in names where SnapshotCopy.original(name).hasSuffix(".csnap") {
             do throws(LogError) {
                 let (file, bytes) = try SnapshotFile.verifyFile(name, files, keys)
+                guard name == SnapshotCopy.original(name) else { continue }
                 snapshots.append(Snapshot(name: name, index: file.index, term: file.term, bytes: bytes))
             } catch {
                 guard case .corrupt(_, let offset) = error else { throw error }

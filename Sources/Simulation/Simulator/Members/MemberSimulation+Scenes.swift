@@ -15,6 +15,7 @@ extension MemberSimulation {
         try cutPowerWhileReserving()
         try forgetOtherVoters()
         if seed.isMultiple(of: 8) { try loseAllSnapshots() }
+        if members.count == 1 { try loseCopyAndThenSnapshot(of: members[0]) }
         if seed % 4 == 1 { try abandonTransfers(at: world.pick(members)) }
     }
 
@@ -135,14 +136,31 @@ extension MemberSimulation {
     private func loseAllSnapshots() throws(ClusterSimulation.Failure) {
         try pass(milliseconds: 1000)
         noteInStory("all snapshots are damaged")
-        let damaged = members.compactMap { $0.member?.persistence.named }
-        for node in members { node.damageSnapshots() }
-        // Waits for a scrub, allowing for the longest backoff that a full disk may have caused.
-        for _ in 0..<8 where members.contains(where: { $0.member?.persistence.named.map(damaged.contains) == true }) {
-            try pass(milliseconds: 40_000)
-        }
+        for node in members { node.damageSnapshots(endingIn: [".csnap", ".copy"]) }
+        try awaitNewSnapshots()
         for node in members { node.kill() }
         heal()
         try settle()
+    }
+
+    /// A lone member's second copy is damaged, and some minutes later the snapshot that it would have to replace.
+    private func loseCopyAndThenSnapshot(of node: SimulatedMember) throws(ClusterSimulation.Failure) {
+        try pass(milliseconds: 1000)
+        noteInStory("the snapshot's copy is damaged")
+        node.damageSnapshots(endingIn: [".copy"])
+        try awaitNewSnapshots()
+        node.kill()
+        noteInStory("the snapshot is damaged")
+        node.damageSnapshots(endingIn: [".csnap"])
+        heal()
+        try settle()
+    }
+
+    /// Waits for a scrub, allowing for the longest backoff that a full disk may have caused.
+    private func awaitNewSnapshots() throws(ClusterSimulation.Failure) {
+        let damaged = members.compactMap { $0.member?.persistence.named }
+        for _ in 0..<8 where members.contains(where: { $0.member?.persistence.named.map(damaged.contains) == true }) {
+            try pass(milliseconds: 40_000)
+        }
     }
 }

@@ -224,10 +224,10 @@ final class SimulatedMember: SimulatedLife {
         return records
     }
 
-    /// Changes a byte of each whole snapshot, and of each copy.
-    func damageSnapshots() {
+    /// Changes a byte of each whole snapshot, or of each copy.
+    func damageSnapshots(endingIn suffixes: [String]) {
         let folder = "\(Self.state)/snapshots"
-        for name in (try? host.files.list(folder)) ?? [] where !name.hasSuffix(".tmp") {
+        for name in (try? host.files.list(folder)) ?? [] where suffixes.contains(where: name.hasSuffix) {
             host.files.disk.flip("\(folder)/\(name)", at: LogLimits.pageBytes + 50, mask: 1)
         }
     }
