@@ -45,6 +45,20 @@ import Wire
         #expect(try self.output(["--raw"]).formattedLines(chunk(["one"])).out == Array("one\n".utf8))
     }
 
+    @Test(arguments: [[1, 2, 2, 3], [2, 2, 2, 3], [1, 2, 2, 2]] as [[UInt64]])
+    func `lines of the same second don't make a task overlap with its successor`(seconds: [UInt64]) throws {
+        let texts = ["old begins", "old ends", "new begins", "new ends"]
+        let command = try session(["service", "logs", "web"])
+        var output = LogOutput(command.parsed)
+        for number in [2, 0, 3, 1] {
+            var chunk = chunk([texts[number]])
+            chunk.taskID = TaskID(high: 5, low: UInt64(number / 2 + 1))
+            chunk.lines[0].time = Timestamp(rawValue: seconds[number] * 1_000_000_000)
+            try output.show(.chunk(chunk), command)
+        }
+        #expect(output.takeHeldLines().map(\.line.data) == texts.map { Bytes(utf8: $0) })
+    }
+
     @Test func `only the stream that is a terminal loses its control sequences`() throws {
         var output = try output(["--raw"])
         output.terminals = (out: false, errors: true)

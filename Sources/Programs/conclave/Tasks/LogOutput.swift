@@ -10,6 +10,8 @@ import Wire
 
 /// The log lines of several tasks, each prefixed with its task's name.
 struct LogOutput {
+    typealias HeldLine = (time: Timestamp, task: TaskID, line: LogLine)
+
     /// The exit code: 1 when some output could not be read.
     var code: Int32 { lost.isEmpty ? 0 : 1 }
     /// Whether no line has been shown.
@@ -28,9 +30,10 @@ struct LogOutput {
     private var width = 0
     private let isSorted: Bool
     /// The lines that wait to be sorted. A line counts as no older than its task's line before it.
-    private var held: [(time: Timestamp, task: TaskID, line: LogLine)] = []
+    private var held: [HeldLine] = []
     private var heldBytes = 0
-    private var latest: [TaskID: Timestamp] = [:]
+    /// The times of each task's first and last line.
+    private var spans: [TaskID: (first: Timestamp, last: Timestamp)] = [:]
 
     /// Longer output is sorted in parts of this size.
     private static let sortedBytes = 256 << 20
@@ -69,8 +72,9 @@ struct LogOutput {
         }
         guard isSorted else { return try writeLines(of: chunk) }
         for line in chunk.lines {
-            let time = max(line.time, latest[chunk.taskID] ?? .zero)
-            latest[chunk.taskID] = time
+            let span = spans[chunk.taskID]
+            let time = max(line.time, span?.last ?? .zero)
+            spans[chunk.taskID] = (span?.first ?? time, time)
             held.append((time, chunk.taskID, line))
             heldBytes += line.data.count + 128
         }
@@ -78,8 +82,7 @@ struct LogOutput {
     }
 
     mutating func showHeldLines() throws(Failure) {
-        var rest = exchange(&held, with: []).sorted { $0.time < $1.time }[...]
-        heldBytes = 0
+        var rest = takeHeldLines()[...]
         while let first = rest.first {
             // A run ends where the stream changes, so that a terminal shows both in order.
             let run = rest.prefix(1024).prefix { $0.task == first.task && $0.line.error == first.line.error }
@@ -89,6 +92,18 @@ struct LogOutput {
                     $0.lines = run.map(\.line)
                 })
             rest = rest.dropFirst(run.count)
+        }
+    }
+
+    /// Podman 4 gives times in whole seconds. Among lines of one time, those of the task that began or ended earlier come
+    /// first, or a task would seem to have run beside its successor.
+    mutating func takeHeldLines() -> [HeldLine] {
+        heldBytes = 0
+        return exchange(&held, with: []).sorted { [spans] one, other in
+            guard one.time == other.time, let own = spans[one.task], let theirs = spans[other.task] else {
+                return one.time < other.time
+            }
+            return own < theirs
         }
     }
 
