@@ -88,7 +88,8 @@ enum DockerHabits {
         (["deploy", "up"], "use conclave stack deploy -c FILE NAME"),
         (
             ["compose"],
-            "up is conclave stack deploy -c FILE NAME, down is conclave stack rm NAME; see conclave stack --help"
+            "up is conclave stack deploy -c FILE NAME; down is conclave stack rm NAME, which keeps volumes; "
+                + "ps, logs and others are in conclave stack --help"
         ),
         (["scale"], "use conclave service scale SERVICE=REPLICAS"),
         (["down"], "use conclave stack rm STACK, which keeps volumes; conclave stack stop STACK only stops its tasks"),

@@ -131,8 +131,9 @@ enum RolloutCommands {
         }
         for (key, heading) in [("Waiting", "Waits for"), ("Failures", "Failed"), ("Unreachable", "Unreachable")] {
             for one in object[key]?.array ?? [] {
-                lines.append(
-                    (heading, "\(text("Task", in: one)) on \(text("Node", in: one)): \(text("Reason", in: one))"))
+                let node = text("Node", in: one)
+                let place = node.isEmpty ? "" : " on \(node)"
+                lines.append((heading, "\(text("Task", in: one))\(place): \(text("Reason", in: one))"))
             }
         }
         return Showing.block(lines.filter { !$0.1.isEmpty }, width: Output.columns)

@@ -110,8 +110,8 @@ struct SecureReport {
         } else {
             session.print("\nDeploy the new file: \(deploy)")
             session.print(
-                "Once the application works, end the old passwords: conclave stack retire-passwords \(stack.printable)\n"
-            )
+                "Once the application works, end any old passwords that remain: "
+                    + "conclave stack retire-passwords \(stack.printable)\n")
         }
         var holders = Set(secured.writtenLocations.map { files.shortName($0.file) }).sorted()
         if isInRepository { holders.append("the history of git, if they were ever committed") }
