@@ -15,6 +15,8 @@ final class ContainerChecks {
     private var reported = Reported.nothing
     /// The moment from which the agent allows the program to be killed.
     private var killTime = UInt64.max
+    /// The moment from which the program must be dead, as soon as it has been found.
+    private var deadline = UInt64.max
     private var isCleaning = false
     /// The container that the engine had when the cleanup began, if a record asked for it.
     private var condemned: SimulatedContainer?
@@ -42,11 +44,17 @@ final class ContainerChecks {
             if record?.program == nil { return simulation.count(.adoptedThroughEngine) }
             if !simulation.engine.isUp { simulation.count(.adoptedWithoutEngine) }
             daemon.after(1) { [self] in task.require(reported != .nothing, "E7: a recorded program is not adopted") }
-        case .stop(let grace): allowKill(after: grace.milliseconds)
-        case .kill: allowKill(after: 0)
+        case .stop(let grace):
+            allowKill(after: grace.milliseconds)
+            // A second stop does not shorten the grace period of the first.
+            if deadline == .max { requireDeath(at: killTime) }
+        case .kill:
+            allowKill(after: 0)
+            requireDeath(at: killTime)
         case .abandonPull: break
         case .cleanUp:
             allowKill(after: 0)
+            requireDeath(at: killTime)
             isCleaning = true
             reported = .over
             condemned = task.record == nil ? nil : simulation.engine.container(task.needs.name)
@@ -57,14 +65,12 @@ final class ContainerChecks {
         }
     }
 
-    /// A second stop does not shorten the grace period of the first, so only the first sets a deadline.
-    private func allowKill(after grace: UInt64) {
-        if killTime == .max, reported == .started { requireDeath(after: grace) }
-        killTime = min(killTime, simulation.milliseconds + grace)
-    }
+    private func allowKill(after grace: UInt64) { killTime = min(killTime, simulation.milliseconds + grace) }
 
-    private func requireDeath(after grace: UInt64) {
-        daemon.after(grace + 1) { [self] in
+    private func requireDeath(at moment: UInt64) {
+        deadline = moment
+        guard reported == .started else { return }
+        daemon.after(moment - min(moment, simulation.milliseconds) + 1) { [self] in
             task.require(!task.isAlive || task.started?.isPaused == true, "E7: a program outlives its grace period")
         }
     }
@@ -124,7 +130,7 @@ final class ContainerChecks {
             if pid == 0 { simulation.count(.endedBeforeFound) }
             guard killTime < .max else { return }
             simulation.count(.stoppedWhileStarting)
-            requireDeath(after: killTime - min(killTime, simulation.milliseconds))
+            requireDeath(at: deadline)
         case .ended(let code, let reason):
             task.require(reported == .started, "E2: an end is reported out of order")
             task.require(!task.isAlive, "E3: a live program is reported as ended")
