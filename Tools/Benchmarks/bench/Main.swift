@@ -29,7 +29,7 @@ struct Bench {
           codec       the codec alone against libprotobuf; has options of its own
           limits      CPU and memory of each input that has a limit, at three sizes; has options of its own
           resting     an idle leader with 1,000 services, beside another release's; has options of its own
-          earlier     writes, a large cluster and reconnecting workers, beside another release; has options of its own
+          earlier     most of these measurements, beside another release; has options of its own
           logs        the search for values in logs, and masked reading; has options of its own
           consumers   the volume plugin, and a rollout to its containers beside tasks; has options of its own
           gateway     Docker's API beside Swarm's; has options of its own
