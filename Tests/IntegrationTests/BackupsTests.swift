@@ -209,6 +209,32 @@ struct BackupsTests {
         #expect(nothing.errors.contains("try: move \(state) away, start conclaved, and conclave backup restore"))
     }
 
+    @Test func `log verify says that a lone manager's snapshot is missing, and that its copy will do`() throws {
+        let cluster = try TestCluster("copy")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1"], workers: [])
+        for name in ["kept", "removed"] { try cluster.must("m1", "secret", "create", name, "-", input: "v") }
+        // The purge writes a snapshot.
+        try cluster.must("m1", "secret", "rm", "removed")
+        try cluster.waitKeysSettled("m1")
+        let folder = cluster.state("m1").appending(path: "snapshots")
+        var names: [String] = []
+        try cluster.waitUntil("the snapshot has its copy") {
+            names = try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()
+            return names.count == 2 && names[1] == names[0] + ".copy"
+        }
+        cluster.stop("m1")
+        try FileManager.default.removeItem(at: folder.appending(path: names[0]))
+        let daemon = productsFolder.appending(path: "conclaved").path
+        let verified = try run(daemon, ["log", "verify", cluster.state("m1").path])
+        let findings =
+            "the snapshot that the log needs is missing\n\(names[1]): intact; a lone manager starts from it\n"
+        #expect(verified.code == 9 && verified.output.hasPrefix(findings), "\(verified.all)")
+        try cluster.start("m1")
+        try cluster.waitReady("m1", ["m1"])
+        #expect(try cluster.must("m1", "secret", "ls", "--format", "{{.Name}}") == "kept")
+    }
+
     @Test func `a former lone manager whose log has lost its peers is told to join again, and that works`() throws {
         let cluster = try TestCluster("former")
         defer { cluster.tearDown() }

@@ -243,6 +243,10 @@ private struct LogBatchView: Equatable {
         #expect(copies() == 0)
         bench.core.isAlone = true
         #expect(copies() == 1)
+        // The copy may have been removed, so each scrub asks for it again.
+        _ = bench.step(.reading(mark))
+        _ = bench.step(.scrubbed(mark))
+        #expect(copies() == 1)
         // A copy that failed is retried after a while.
         _ = bench.step(.notCopied)
         #expect(copies() == 0)

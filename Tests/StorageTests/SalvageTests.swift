@@ -140,6 +140,19 @@ import Testing
         #expect(damaged.damage.map(\.file) == [SnapshotCopy.name(of: name)])
     }
 
+    @Test func `a summary names the copy that can replace a damaged or missing snapshot`() throws {
+        let name = try #require(snapshots.list().first)
+        let copy = SnapshotCopy(snapshots, of: name)
+        while try !copy.copyNextPortion() {}
+        #expect(try LogSummary(log: log, snapshots: snapshots, keys: keys).replacements.isEmpty)
+        snapshots.flip(name, at: LogLimits.pageBytes + 50, mask: 1)
+        let damaged = try LogSummary(log: log, snapshots: snapshots, keys: keys)
+        #expect(damaged.damage.map(\.file) == [name] && damaged.replacements == [SnapshotCopy.name(of: name)])
+        try snapshots.remove(name)
+        let missing = try LogSummary(log: log, snapshots: snapshots, keys: keys)
+        #expect(missing.damage == [.missingSnapshot] && missing.replacements == [SnapshotCopy.name(of: name)])
+    }
+
     @Test func `a lone member starts from its snapshot's copy, whichever byte of the original is damaged`() throws {
         let name = try #require(snapshots.list().first)
         let copy = SnapshotCopy(snapshots, of: name)

@@ -46,7 +46,8 @@ enum LogCommands {
         if parsed.text("format") == "json" {
             Tools.printText(JSON.object(findings(summary)).indentedText + "\n")
         } else {
-            for location in summary.damage { Tools.printText("\(location.file): damaged at byte \(location.offset)\n") }
+            for location in summary.damage { Tools.printText(describe(location) + "\n") }
+            for copy in summary.replacements { Tools.printText("\(copy): intact; a lone manager starts from it\n") }
             if let torn = summary.torn {
                 // Beside other damage, the end of the log may have been lost after it was written.
                 let what = summary.damage.isEmpty ? "which the next start discards" : "or more damage"
@@ -96,6 +97,11 @@ enum LogCommands {
         case .full: Failure(.unspecified, "the disk is full")
         case .unsavable(let failure): failure
         }
+    }
+
+    private static func describe(_ damage: LogSummary.FilePosition) -> String {
+        damage == .missingSnapshot
+            ? "the snapshot that the log needs is missing" : "\(damage.file): damaged at byte \(damage.offset)"
     }
 
     private static func locations(_ locations: [LogSummary.FilePosition]) -> JSON {
@@ -164,7 +170,7 @@ enum LogCommands {
         for snapshot in summary.snapshots {
             lines.append(["Snapshot:", "entry \(snapshot.index), \(size(snapshot.bytes))"])
         }
-        for location in summary.damage { lines.append(["Damage:", "\(location.file) at byte \(location.offset)"]) }
+        for location in summary.damage { lines.append(["Damage:", describe(location)]) }
         return Table.layOut(lines)
     }
 

@@ -9,6 +9,9 @@ package struct LogSummary: Sendable {
     package struct FilePosition: Equatable, Sendable {
         package var file: String
         package var offset: Int
+
+        /// Stands for the snapshot that the log needs, where no file has it.
+        package static let missingSnapshot = FilePosition(file: "snapshots", offset: 0)
     }
 
     /// All entries of one kind.
@@ -38,6 +41,8 @@ package struct LogSummary: Sendable {
     package private(set) var torn: FilePosition?
     /// The snapshots that open to their end, ascending.
     package private(set) var snapshots: [Snapshot] = []
+    /// The whole second copies that can replace a damaged or missing snapshot.
+    package private(set) var replacements: [String] = []
 
     /// The index up to which a snapshot must exist.
     private var covered = Index.zero
@@ -122,19 +127,24 @@ package struct LogSummary: Sendable {
     private mutating func summariseSnapshots(_ files: any SegmentFiles, _ keys: LogKeys?) throws(LogError) {
         let names: [String]
         do throws(FileError) { names = try files.list() } catch { throw LogError(error, "snapshots") }
+        var copies: [String] = []
         for name in names where SnapshotCopy.original(name).hasSuffix(".csnap") {
             do throws(LogError) {
                 let (file, bytes) = try SnapshotFile.verifyFile(name, files, keys)
-                guard name == SnapshotCopy.original(name) else { continue }
-                snapshots.append(Snapshot(name: name, index: file.index, term: file.term, bytes: bytes))
+                if name == SnapshotCopy.original(name) {
+                    snapshots.append(Snapshot(name: name, index: file.index, term: file.term, bytes: bytes))
+                } else if file.index >= covered {
+                    copies.append(name)
+                }
             } catch {
                 guard case .corrupt(_, let offset) = error else { throw error }
                 damage.append(FilePosition(file: name, offset: offset))
             }
         }
+        replacements = copies.filter { copy in !snapshots.contains { $0.name == SnapshotCopy.original(copy) } }
         let hasSnapshot = names.contains { $0.hasSuffix(".csnap") }
         if covered > .zero, !hasSnapshot || damage.isEmpty && snapshots.last?.index ?? .zero < covered {
-            damage.append(FilePosition(file: "snapshots", offset: 0))
+            damage.append(.missingSnapshot)
         }
     }
 }
