@@ -11,6 +11,11 @@ struct FaultTests {
         #expect(status.error == "the check is unhappy: hunter2" && status.fault == fault)
     }
 
+    @Test func `a troubled task is named with its node only if it has one`() {
+        #expect(TaskTrouble { ($0.task, $0.node) = ("web.1", "w1") }.taskAndNode == "web.1 on w1")
+        #expect(TaskTrouble { $0.task = "web.1" }.taskAndNode == "web.1")
+    }
+
     @Test func `previews and readers are understood by their fields, or by the words of an earlier release`() {
         #expect(PlannedObject { $0.recordedKeepsValue = true }.keepsValue)
         #expect(PlannedObject { $0.action = "change settings" }.keepsValue)

@@ -75,8 +75,7 @@ extension Overview {
             ("Waits for", shown.waiting), ("Failed", rollout.troubles), ("Unreachable", rollout.unreachable),
         ] {
             for trouble in troubles {
-                let onNode = trouble.node.isEmpty ? "" : " on \(trouble.node)"
-                rows.append([Cell(label), "\(trouble.task)\(onNode): \(trouble.fault?.text ?? "")"])
+                rows.append([Cell(label), "\(trouble.taskAndNode): \(trouble.fault?.text ?? "")"])
             }
         }
         let ended: [Cell] = ["Ended", "\(rollout.state.word) \(ago(rollout.meta?.updated ?? .zero))"]

@@ -131,9 +131,11 @@ enum RolloutCommands {
         }
         for (key, heading) in [("Waiting", "Waits for"), ("Failures", "Failed"), ("Unreachable", "Unreachable")] {
             for one in object[key]?.array ?? [] {
-                let node = text("Node", in: one)
-                let place = node.isEmpty ? "" : " on \(node)"
-                lines.append((heading, "\(text("Task", in: one))\(place): \(text("Reason", in: one))"))
+                let trouble = TaskTrouble {
+                    $0.task = text("Task", in: one)
+                    $0.node = text("Node", in: one)
+                }
+                lines.append((heading, "\(trouble.taskAndNode): \(text("Reason", in: one))"))
             }
         }
         return Showing.block(lines.filter { !$0.1.isEmpty }, width: Output.columns)

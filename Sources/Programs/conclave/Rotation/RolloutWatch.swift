@@ -151,7 +151,7 @@ struct RolloutWatch {
     static func describe(_ failure: TaskTrouble) -> String { "task " + listItem(for: failure) }
 
     private static func listItem(for failure: TaskTrouble) -> String {
-        "\(failure.task)\(failure.node.isEmpty ? "" : " on \(failure.node)"): \(failure.reason)"
+        "\(failure.taskAndNode): \(failure.reason)"
     }
 
     private mutating func showRollout(_ shown: ShownRollout, _ session: Session) {
