@@ -326,7 +326,7 @@ extension ClusterSimulation {
         }
         return list.rollouts.compactMap { shown in
             guard let rollout = shown.rollout, !rollout.state.hasEnded else { return nil }
-            let tasks = shown.waiting.map { "\($0.task) on \($0.node): \($0.fault?.text ?? "")" }
+            let tasks = shown.waiting.map { "\($0.taskAndNode): \($0.fault?.text ?? "")" }
             return
                 "the rollout of \(rollout.name) is \(rollout.state.word) (\(rollout.message)), and waits for \(tasks)"
         }.joined(separator: "; ")
