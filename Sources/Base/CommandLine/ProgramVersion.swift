@@ -1,2 +1,2 @@
 /// The version of all programs, and of their packages.
-package let programVersion = "0.11.0"
+package let programVersion = "0.12.0"

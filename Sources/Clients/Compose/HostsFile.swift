@@ -2,7 +2,7 @@ import Text
 
 /// The file of `cluster up`: the hosts of a cluster, and the package that they run.
 ///
-///     package: conclave_0.11.0-1_amd64.deb
+///     package: conclave_0.12.0-1_amd64.deb
 ///     unlock-key: unlock.key
 ///     managers:
 ///       m1: 10.0.0.11

@@ -10,8 +10,10 @@
 /// `proto/README.md`, "Levels".
 package enum FeatureLevel {
     /// The level of this version: an entry with a higher `min_level` is not applied.
-    package static let own: UInt32 = 13
-    /// The lowest level at which this version works together with earlier ones during an upgrade.
+    package static let own: UInt32 = 14
+    /// The level of the previous release, whose programs work beside ours during an upgrade. Older peers are refused.
+    package static let previous: UInt32 = 13
+    /// The level of a store that records none. It is part of what is stored, so it never rises.
     package static let lowest: UInt32 = 3
     package static let audit: UInt32 = 4
     /// Sets, exposed versions, kept credentials, and a reaction for a whole service.
