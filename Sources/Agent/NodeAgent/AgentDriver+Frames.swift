@@ -29,12 +29,7 @@ extension AgentDriver {
 
     package func receiveAssignment(_ frame: FramedMessage) {
         // The number of elements is not bounded: each task may have as many as any other whole message.
-        guard var assignment: Assignment = decodeFrame(frame, elements: .max), !isLeaving else { return }
-        for index in assignment.changes.indices where impliedUserBase != 0 {
-            guard case .task(var task)? = assignment.changes[index].thing else { continue }
-            task.userBase = impliedUserBase
-            assignment.changes[index].thing = .task(task)
-        }
+        guard let assignment: Assignment = decodeFrame(frame, elements: .max), !isLeaving else { return }
         reportOpens()
         stepAgent(.assigned(assignment))
     }

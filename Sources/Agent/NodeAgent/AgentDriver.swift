@@ -111,8 +111,6 @@ package final class AgentDriver {
     var isFollowDue = false
 
     // Users.
-    /// The `userBase` of every task from a leader whose version does not know that field; else 0.
-    package var impliedUserBase: UInt32 = 0
     var isReviewingUsers = false
     /// Whether tasks came or went during the review.
     var isReviewDue = false

@@ -25,6 +25,7 @@ extension Daemon {
             $0.version = 1
             $0.maxFrame = UInt32(Limits.frameBytes)
             $0.window = UInt32(Limits.initialCredit)
+            $0.level = FeatureLevel.own
             $0.software = "conclaved \(version)"
         }
         let peer = Peer(control: connection, environment: environment, parameters: parameters)

@@ -97,10 +97,9 @@ extension Joining: GuestAuthority {
         -> InitiatorPayload
     {
         let time = environment.time.wallClock
+        let own: InitiatorPayload
         do throws(IdentityError) {
-            let own = try joiner.authorizeManager(payload, key: key, at: time)
-            stepAttempt(.proven)
-            return own
+            own = try joiner.authorizeManager(payload, key: key, at: time)
         } catch .clock(let why) {
             stepAttempt(
                 .distrusted(
@@ -111,5 +110,11 @@ extension Joining: GuestAuthority {
                 .distrusted(Failure(.unavailable, "the manager at \(peer.address) is not trusted", why: "\(error)")))
             throw .unauthorised("\(error)")
         }
+        guard !peer.parameters.isOfOutdatedNode else {
+            stepAttempt(.distrusted(.outdatedManagers(["\(peer.address)"])))
+            throw .refused
+        }
+        stepAttempt(.proven)
+        return own
     }
 }

@@ -7,33 +7,35 @@ import Platform
 import Sealing
 import Transport
 
-/// Asks the other managers which of them still run level 1.
+/// Asks the other managers which of them are older than the previous release.
 ///
 /// A manager names its level in the middle of a handshake. The handshake ends there, so nothing changes at either end.
 final class LevelInquiry {
     let localKey: AgreementKey
     private let environment: any Environment
     private let hello: LinkHello
-    private let ticketKey: SecretBox
+    private let key: SecretBox
     private var peers: [Peer] = []
     private var pending = 0
     private var outdated: Set<String> = []
 
-    init(_ identity: NodeIdentity, ticket: Handle, ticketKey: SecretBox, environment: any Environment) {
+    /// - Parameter key: the pre-shared key that belongs to `hello`.
+    init(hello: LinkHello, key: SecretBox, environment: any Environment) {
         var generator = environment.makeGenerator()
         localKey = AgreementKey(random: &generator)
-        hello = LinkHello(purpose: .node, epoch: identity.ticketEpoch, handle: ticket)
-        self.ticketKey = ticketKey
+        self.hello = hello
+        self.key = key
         self.environment = environment
     }
 
-    /// - Parameter done: gets the names of the managers that answered with level 1, sorted.
+    /// - Parameter done: gets the names of the managers that answered with an older level, sorted.
     func askManagers(_ managers: [(name: String, address: SocketAddress)], done: @escaping ([String]) -> Void) {
         guard !managers.isEmpty else { return done([]) }
         pending = managers.count
         for (name, address) in managers {
             let finish = { [self] (parameters: LinkParameters?) in
-                if parameters?.isOfFirstLevel == true { outdated.insert(name) }
+                // A handshake that has failed names no level.
+                if let parameters, parameters.level != 0, parameters.isOfOutdatedNode { outdated.insert(name) }
                 pending -= 1
                 guard pending == 0 else { return }
                 peers = []
@@ -42,7 +44,7 @@ final class LevelInquiry {
             environment.sockets.connect(address, timeout: Links.dialTimeout) { [self] result in
                 guard case .success(let connection) = result else { return finish(nil) }
                 let peer = Peer(
-                    dial: connection, hello: hello, key: ticketKey, environment: environment, authority: self)
+                    dial: connection, hello: hello, key: key, environment: environment, authority: self)
                 peer.onClosed = { [weak peer] in finish(peer?.parameters) }
                 peers.append(peer)
             }
@@ -51,7 +53,7 @@ final class LevelInquiry {
 }
 
 extension LevelInquiry: GuestAuthority {
-    /// The ticket's key has proved that the payload is from a manager of this cluster.
+    /// The pre-shared key has proved that the payload is from a manager of this cluster.
     func authorizeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) throws(LinkError)
         -> InitiatorPayload
     {
@@ -60,10 +62,18 @@ extension LevelInquiry: GuestAuthority {
 }
 
 extension Daemon {
-    /// Refuses a manager's state of level 1 while another manager still runs that level. Writes nothing, so the earlier
-    /// version can start again; for any other state, `done` is called at once.
+    /// Refuses a manager's older state while another manager still runs an older release. Writes nothing, so that release
+    /// can start again; for any other state, `done` is called at once.
     package func checkOtherManagers(_ done: @escaping (Failure?) -> Void) {
-        guard let (identity, keyring) = state.peekAtFirstLevelManager(), let key = keyring.ticketKey else {
+        guard let (identity, keyring, slots) = state.peekAtOlderManager() else { return done(nil) }
+        let inquiry: LevelInquiry
+        if let keyring, let key = keyring.ticketKey {
+            let hello = LinkHello(purpose: .node, epoch: identity.ticketEpoch, handle: keyring.ticket)
+            inquiry = LevelInquiry(hello: hello, key: key, environment: environment)
+        } else if let slot = slots.peerSlot {
+            let (hello, key) = slot.unlockRequest(of: identity.nodeID)
+            inquiry = LevelInquiry(hello: hello, key: key, environment: environment)
+        } else {
             return done(nil)
         }
         let book = AddressBook(overrides: settings.peers)
@@ -72,9 +82,9 @@ extension Daemon {
                 SocketAddress(text).map { (name: text, address: $0) }
             }
         }
-        LevelInquiry(identity, ticket: keyring.ticket, ticketKey: key, environment: environment).askManagers(others) {
+        inquiry.askManagers(others) {
             guard !$0.isEmpty else { return done(nil) }
-            var failure = Failure.firstLevel(at: $0)
+            var failure = Failure.outdatedManagers($0)
             failure.why += "; nothing was written here, so the earlier version can start again"
             done(failure)
         }

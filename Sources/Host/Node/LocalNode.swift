@@ -410,8 +410,6 @@ extension LocalNode: AgentLink {
     private func attachSession(_ channel: ChannelEnd) {
         awaited = nil
         self.channel = channel
-        agent?.impliedUserBase =
-            (channel as? Peer)?.parameters.isOfFirstLevel == true ? ReplicatedStore.firstUserBase : 0
         // Within a process there is one channel for everything.
         programs = channel is LocalChannelEnd ? channel : nil
         // Never inside the agent's own step.

@@ -49,21 +49,20 @@ final class LockedNode {
             identity, file, key: localKey, book: AddressBook(overrides: overrides), environment)
     }
 
-    private var peerSlot: KeySlot? { slots.first { $0.kind == .peers && $0.proof.count == 32 } }
     private var others: [ManagerAddress] { identity.otherManagers }
 
     /// The node's state, for `status`.
     var state: String {
         if identity.removed { return "locked; \(Failure.nodeRemoved.message); try: conclave swarm leave --force" }
         if let obstacle = readmission.obstacle { return "locked; it was demoted, but \(obstacle)" }
-        guard peerSlot != nil, !others.isEmpty else { return "locked" }
+        guard slots.peerSlot != nil, !others.isEmpty else { return "locked" }
         let reasons = others.map { "\($0.shownName): \(refusals[$0.nodeID] ?? "no answer yet")" }
         return "locked; asking the other managers to unlock it (\(reasons.joined(separator: "; ")))"
     }
 
     /// The answer to a client's request. It tells the client to wait while a peer may still hand the part over.
     var requestFailure: Failure {
-        let hasPeer = peerSlot != nil && others.contains { !unreachable.contains($0.nodeID) }
+        let hasPeer = slots.peerSlot != nil && others.contains { !unreachable.contains($0.nodeID) }
         return hasPeer && environment.time.now - startedAt < Self.clientWaitLimit ? .askingPeers : .locked
     }
 
@@ -84,7 +83,7 @@ final class LockedNode {
 
     private func askManager(_ manager: ManagerAddress) {
         let book = AddressBook(overrides: overrides) { [failedAddresses] in failedAddresses[$0] }
-        guard opened != nil, let slot = peerSlot,
+        guard opened != nil, let slot = slots.peerSlot,
             let text = book.bestAddress(of: book.overrides(for: manager) + [manager.address]),
             let address = SocketAddress(text)
         else { return }
@@ -101,8 +100,7 @@ final class LockedNode {
     private func greetManager(
         _ manager: ManagerAddress, at text: String, over connection: any Connection, _ slot: KeySlot
     ) {
-        let hello = LinkHello(purpose: .unlock, epoch: slot.epoch, handle: Handle(reusing: identity.nodeID))
-        let requestKey = SecretBox(SecretBytes(copying: slot.proof))
+        let (hello, requestKey) = slot.unlockRequest(of: identity.nodeID)
         let peer = Peer(dial: connection, hello: hello, key: requestKey, environment: environment, authority: self)
         peers[manager.nodeID] = peer
         var refusal: String?
@@ -137,5 +135,18 @@ extension LockedNode: GuestAuthority {
     /// The pre-shared key has proved the other end, and the part proves itself by opening the slot.
     func authorizeResponder(_ payload: ResponderPayload, key: PublicKey, peer: Peer) -> InitiatorPayload {
         InitiatorPayload { $0.parameters = LinkParameters { $0.level = FeatureLevel.own } }
+    }
+}
+
+extension [KeySlot] {
+    /// The slot that the other managers can open.
+    var peerSlot: KeySlot? { first { $0.kind == .peers && $0.proof.count == 32 } }
+}
+
+extension KeySlot {
+    /// The beginning of the handshake in which a locked manager asks for the key of this slot.
+    func unlockRequest(of node: NodeID) -> (hello: LinkHello, key: SecretBox) {
+        let hello = LinkHello(purpose: .unlock, epoch: epoch, handle: Handle(reusing: node))
+        return (hello, SecretBox(SecretBytes(copying: proof)))
     }
 }

@@ -142,16 +142,21 @@ final class StateDirectory {
         }
     }
 
-    /// The manager of a folder that is as level 1 left it, read without any repair; `nil`: the folder holds anything else.
-    func peekAtFirstLevelManager() -> (NodeIdentity, Keyring)? {
+    /// The manager of a folder that has not reached the previous release's level, read without any repair; `nil`: the
+    /// folder holds anything else.
+    ///
+    /// - Returns: also its keyring, unless that is locked, and the keyring's slots.
+    func peekAtOlderManager() -> (identity: NodeIdentity, keyring: Keyring?, slots: [KeySlot])? {
         func read(_ name: String) -> Bytes? { try? files.read(pathOf(name), limit: Self.fileBytes) }
-        guard let identity = try? read("identity").map({ try NodeIdentity.decode($0) }), identity.version == 1,
-            identity.member != .none, let sealed = try? read("keyring").map({ try SealedKeyring.decode($0) }),
-            let key = read("unlock")
+        guard var identity = try? read("identity").map({ try NodeIdentity.decode($0) }), identity.member != .none,
+            identity.version < NodeIdentity.version(atLevel: FeatureLevel.previous),
+            let sealed = try? read("keyring").map({ try SealedKeyring.decode($0) })
         else { return nil }
+        let key = read("unlock") ?? Bytes()
         defer { key.wipe() }
-        guard key.count == 32, let keyring = try? sealed.open(unlockKey: SecretBytes(copying: key)) else { return nil }
-        return (identity, keyring)
+        let keyring = key.count == 32 ? try? sealed.open(unlockKey: SecretBytes(copying: key)) : nil
+        if let keyring { identity.adoptCertificate(of: keyring) }
+        return (identity, keyring, sealed.slots)
     }
 
     /// The identity of a folder whose keyring is locked, the slots of both copies, and the newer copy.

@@ -114,8 +114,11 @@ extension Links {
         peer.access = admission.access
         peer.isProvisional = admission.isProvisional
         peer.node = verdict.certified?.nodeID ?? .none
-        if identity.member != .none, admission.role == .manager, peer.parameters.isOfFirstLevel {
-            peer.access = .goodbye(.firstLevel(at: [shownName(of: peer.node)]))
+        if peer.parameters.isOfOutdatedNode {
+            let name = shownName(of: peer.node)
+            peer.access = .goodbye(
+                admission.role == .manager
+                    ? .outdatedManagers([name]) : .outdatedNode(name, level: peer.parameters.level))
         }
         noteClock(of: peer.node, peer.parameters.time)
         if let skew = clockSkew(of: peer.node) {

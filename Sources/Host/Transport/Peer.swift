@@ -272,7 +272,7 @@ extension Peer {
                     goodbye = (try? Goodbye.decode(message.body))?.failure
                     connection.close()
                     finishClosing()
-                case .welcome: break
+                case .welcome: checkClient(welcome: message.body)
                 case .dialBulk: receivedDialBulk()
                 default: onMessage?(message)
                 }
@@ -282,6 +282,12 @@ extension Peer {
         } catch {
             failChannel(error)
         }
+    }
+
+    /// A task's gateway keeps its version for as long as the task runs, so only the control socket refuses old clients.
+    private func checkClient(welcome: Bytes) {
+        guard socket == .control, let refusal = (try? Welcome.decode(welcome))?.parameters?.refusalOfClient else { return }
+        closeChannel(refusal)
     }
 
     package func receivedEnd() { failChannel(.cut) }

@@ -100,6 +100,8 @@ package final class Manager {
     var reportedFull: Set<NodeID> = []
     /// The leader that was last sent `ClusterKeysStored`, and when.
     var lastKeyReport: (channel: ChannelID, at: Moment)?
+    /// Whether the entry that raises an earlier release's store is on its way.
+    var isRaisingOlderStore = false
     /// Since when this manager has been elected without all of the cluster's keys.
     private var lacksKeysSince: Moment?
     private(set) var isStopped = false
@@ -244,6 +246,7 @@ package final class Manager {
             if lacksKeysSince == nil { member.transferLeadership(to: nil) }
             return
         }
+        guard !hasOlderStore else { return raiseOlderStore() }
         knownAlone = store.cluster.map { (store.time, $0.lastMember) }
         leadership = Leadership(self)
         leadership?.startLeading()

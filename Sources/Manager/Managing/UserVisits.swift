@@ -48,6 +48,7 @@ package final class UserVisits {
 
     /// Takes a connection whose handshake has proved a key.
     package func beginVisit(of peer: Peer, route: @escaping Route) {
+        if let refusal = peer.parameters.refusalOfClient { return peer.closeChannel(refusal) }
         let key = peer.remoteKey?.bytes ?? Bytes()
         peer.visitor = .stranger(key: key, host: peer.host)
         addVisit(peer, route)
@@ -93,6 +94,7 @@ package final class UserVisits {
 
     private var welcome: Welcome {
         Welcome {
+            $0.parameters = LinkParameters { $0.level = FeatureLevel.own }
             $0.managers = manager.store.managerAddresses.map(\.address)
             $0.maxMessage = UInt32(Limits.messageBytes)
             $0.maxValue = UInt32(StoreLimits.secretBytes - 1)

@@ -106,6 +106,9 @@ package struct Enrolment {
         }
         try Self.checkLimits(of: token, request, view)
         let row = try makeRow(for: request.enrol, with: token)
+        guard request.enrol.level >= FeatureLevel.previous else {
+            throw .outdatedNode(row.name, level: request.enrol.level)
+        }
         if token.role == .manager, let why = view.store.lackOfLevel(request.enrol.level) {
             throw Failure(.conflict, "this node can't join as a manager", why: why, try: "upgrade this node first")
         }

@@ -237,10 +237,11 @@ extension DaemonOptions {
         }
         monitorGroup = parsed.text("monitor-group") ?? ""
         heldLevel = UInt32(clamping: parsed.number("hold-level") ?? UInt64(heldLevel))
-        guard (FeatureLevel.lowest...FeatureLevel.own).contains(heldLevel) else {
-            let levels = "\(FeatureLevel.lowest) to \(FeatureLevel.own)"
+        guard (FeatureLevel.previous...FeatureLevel.own).contains(heldLevel) else {
             throw parsed.failure(
-                parsed.text("hold-level") ?? "", of: "hold-level", "this version works at the levels \(levels)")
+                parsed.text("hold-level") ?? "", of: "hold-level",
+                "this version works at the levels \(FeatureLevel.previous) and \(FeatureLevel.own); remove the setting, "
+                    + "or install the earlier version again, whose state is unchanged")
         }
         socketGroup = parsed.text("socket-group") ?? ""
         gatewayUser = parsed.text("gateway-user") ?? ""

@@ -10,6 +10,8 @@ from .keys import demand
 from .link import END, JOIN, NODE, Closed, Link, new_key, public
 
 VERSION = 1
+# The lowest feature level that a manager admits.
+LEVEL = 13
 
 
 @dataclass
@@ -44,14 +46,14 @@ class Identity:
 def parameters(cluster, incarnation, node=b""):
     return schema.LinkParameters(
         version=VERSION, cluster_id=cluster, node_id=node, incarnation=incarnation, max_frame=1 << 20,
-        window=256 * 1024, time=time.time_ns(), level=3, software="conclave-test-client",
+        window=256 * 1024, time=time.time_ns(), level=LEVEL, software="conclave-test-client",
     )
 
 
 def description(name):
     return schema.NodeDescription(
         hostname=name, os="linux", architecture="x86_64", cpu_nano=1_000_000_000, memory_bytes=1 << 30,
-        protection=schema.Protection.Value("PROTECTION_SECURE"), runners=["process"],
+        protection=schema.Protection.Value("PROTECTION_SECURE"), runners=["process"], level=LEVEL,
     )
 
 
@@ -81,7 +83,7 @@ def enrol(address, token, name, key, incarnation, sign):
     check_manager(responder, link, cluster, responder.root_key)
     own = public(key)
     enrolment = schema.Enrol(
-        key=own, name=name, incarnation=incarnation, description=description(name), level=1,
+        key=own, name=name, incarnation=incarnation, description=description(name), level=LEVEL,
         token_signature=(sign or token.signing_key).sign(keys.context("conclave/enrol/v1", own)).signature,
     )
     link.write_initiator(schema.InitiatorPayload(parameters=parameters(cluster, incarnation), enrol=enrolment))

@@ -14,6 +14,14 @@ extension ReplicatedStore {
         return task.hasEnded && status.since > task.status?.since ?? .zero ? nil : node.name
     }
 
+    /// The name of a task's node if the task may be writing data there, while the managers refuse that node for its old
+    /// release. Such a node is most likely alive, and has not said which unnamed volumes its tasks have.
+    package func refusedNode(ofWriter task: StoredTask) -> String? {
+        guard task.state == .orphaned, sharedNode(task.nodeID)?.value.isOutdated == true else { return nil }
+        let writesToMount = task.spec?.program?.mounts.contains { $0.type != .tmpfs && !$0.readOnly } == true
+        return writesToMount || service(task.serviceID)?.mayHaveKeptVolumes == true ? silentNode(of: task) : nil
+    }
+
     /// What a restore or a recovery tells its operator; empty: no task can have to wait for another node.
     package func noticeOfAwaitedNodes(besides founder: NodeID) -> String {
         let awaited = allNodes.filter { $0.isAwaited && $0.id != founder } + (cluster?.absentNodes ?? [])

@@ -26,9 +26,12 @@ extension ProblemFinder {
         guard node.status?.state != .down else {
             // A drained worker was taken out of service on purpose, and a manager has a problem of its own.
             guard node.role != .manager, node.spec?.availability != .drain else { return [] }
-            return [
-                Problem(.nodeDown, object, since: node.status?.since ?? .zero, "node \(name) is down", try: journal)
-            ]
+            let since = node.status?.since ?? .zero
+            guard node.isOutdated else {
+                return [Problem(.nodeDown, object, since: since, "node \(name) is down", try: journal)]
+            }
+            let refusal = Failure.outdatedNode(name, level: node.description?.level ?? 0)
+            return [Problem(.nodeDown, object, since: since, Fault(text: refusal.message), try: refusal.advice)]
         }
         let reported = (node.description?.problems(of: object, try: journal) ?? []).filter {
             !isReportedByPeer($0, of: node)

@@ -38,8 +38,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A manager has lost part of its log, and the leader is sending that part again.
     /// - Remedy: Wait, and check the manager's disk.
     case managerRecovering = "manager-recovering"
-    /// A worker has no session with the leader.
-    /// - Remedy: Start the node, or [drain or remove it](../Users/Cluster/Nodes.md).
+    /// A worker has no session with the leader, or is refused because its release is too old.
+    /// - Remedy: Start or upgrade the node, or [drain or remove it](../Users/Cluster/Nodes.md).
     case nodeDown = "node-down"
     /// A host has joined with a token that requires approval.
     /// - Remedy: [Approve or remove the node](../Users/Cluster/JoinHost.md).
