@@ -2,8 +2,6 @@ import Bytes
 import Cryptography
 import DaemonTools
 import Foundation
-import Identity
-import Link
 import Linux
 import Managing
 import Model
@@ -19,10 +17,10 @@ import Wire
 @testable import Node
 @testable import Store
 
-/// This version starts from what feature level 1 stored, and does not share a log with its managers.
+/// This version starts from what feature level 1 stored.
 @Suite(.ownProcess, .serialized, .enabled(if: isRoot, "daemons need root"))
 struct FirstLevelTests {
-    private let folder = ReleasesTests.folder.appending(path: "level-1").path
+    private let folder = FrozenState.folder.appending(path: "level-1").path
     private let daemon = productsFolder.appending(path: "conclaved").path
 
     private func unpack(_ nodes: String...) throws -> TestCluster {
@@ -107,61 +105,5 @@ struct FirstLevelTests {
         #expect(replayed.services.values == saved.services.values && replayed.tasks.values == saved.tasks.values)
         #expect(replayed.exposures.count == saved.exposures.count && replayed.weight == saved.weight)
         #expect(saved.services.values.contains { $0.name == "early-back" && $0.previousSpec != nil })
-    }
-
-    @Test func `a manager refuses to start beside one of level 1, and writes nothing`() throws {
-        let cluster = try unpack("m1")
-        defer { cluster.tearDown() }
-        let state = cluster.state("m1")
-        let found = try #require(StateDirectory(LinuxEnvironment(), state.path).peekAtFirstLevelManager())
-        var identity = found.0
-        let keyring = found.1
-        // The test plays the only other manager.
-        identity.managers = [try #require(identity.managers.first { $0.nodeID != identity.nodeID })]
-        identity.managers[0].address = cluster.address("old")
-        try Data(identity.encoded().array).write(to: state.appending(path: "identity"))
-        func listing() throws -> String {
-            try run("/usr/bin/find", [state.path, "-mindepth", "1", "!", "-name", "LOCK", "-printf", "%p %s %C@\n"])
-                .output
-        }
-        let before = try listing()
-        var process: Running?
-        let port = try #require(cluster.address("old").split(separator: ":").last.flatMap { Int($0) })
-        let socket = try WaitingSocket(acceptingAt: port) {
-            process = try Running(
-                daemon,
-                [
-                    "--state-dir", state.path, "--run-dir", cluster.folder("m1").path + "/run", "--socket",
-                    cluster.socket("m1"), "--listen", cluster.address("m1"), "--engine", "none",
-                ])
-        }
-        var generator = SecureGenerator()
-        var handshake = LinkHandshake(accept: AgreementKey(random: &generator))
-        let payload = ResponderPayload { $0.parameters = LinkParameters { $0.level = 1 } }
-        while case let bytes = socket.receive(), !bytes.isEmpty {
-            var question = try handshake.receiveHandshakeBytes(Bytes(bytes))
-            if case .key? = question {
-                question = try handshake.provideKey(
-                    try #require(keyring.ticketKey), payload: payload, generator: &generator)
-            }
-            if case .opening? = question { _ = try handshake.admitOpening() }
-            socket.send(handshake.takeOutput().flatMap { $0.array })
-        }
-        let ended = try #require(process).wait()
-        #expect(ended.code == FailureCode.conflict.exitCode && ended.errors.contains("stop conclaved on every manager"))
-        #expect(try listing() == before)
-    }
-
-    @Test func `a manager of level 1 that turns up later gets no link`() throws {
-        let cluster = try TestCluster("level1")
-        defer { cluster.tearDown() }
-        try cluster.form(managers: ["m1", "m2"])
-        cluster.stop("m2")
-        let port = try #require(cluster.address("m1").split(separator: ":").last.flatMap { Int($0) })
-        var dialler = try Dialler(state: cluster.state("m2").path, port: port)
-        dialler.level = 1
-        _ = try dialler.knock()
-        try cluster.waitUntil("the log has the steps") { cluster.log("m1").contains("stop conclaved on every manager") }
-        #expect(cluster.isAlive("m1"))
     }
 }

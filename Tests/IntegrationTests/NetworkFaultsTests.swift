@@ -250,10 +250,10 @@ struct NetworkFaultsTests {
         #expect(isReported, "\(line): \(output)")
     }
 
-    // MARK: - Upgrade
+    // MARK: - Local networks
 
-    @Test func `a local network survives the upgrade and each update, and moves as a whole`() throws {
-        let rig = try Rig("upgrade", ["m1": "docker", "w1": "podman"], flags: ["--hold-level", "6"])
+    @Test func `a local network survives new settings and each update, and moves as a whole`() throws {
+        let rig = try Rig("upgrade", ["m1": "docker", "w1": "podman"], flags: ["--networking", "off"])
         defer { rig.tearDown() }
         try rig.addStandIn()
         for name in ["app", "db"] {

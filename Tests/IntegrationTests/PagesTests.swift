@@ -55,10 +55,10 @@ struct ContainerPagesTests {
 @Suite(.ownProcess, .enabled(if: RealEngine.canRun, "Docker is needed"))
 struct NetworkPagesTests {
     @Test func `the pages on ports and networks work on two hosts`() throws {
-        let hosts = try Rig("pages", ["m1": "docker", "w1": "docker"], flags: ["--hold-level", "6"])
+        let hosts = try Rig("pages", ["m1": "docker", "w1": "docker"], flags: ["--networking", "off"])
         defer { hosts.tearDown() }
         try hosts.control("image", ["busybox", "\(Rig.stacks)/Image"])
-        // A network from before the upgrade.
+        // A network from the time when the nodes had no networks between them.
         try hosts.must(1, "conclave service create --detach --name old --network legacy --replicas 0 busybox")
         for node in hosts.nodes { try hosts.control("daemon", [node]) }
         try hosts.waitFor(1, "conclave status | grep 'network move'")

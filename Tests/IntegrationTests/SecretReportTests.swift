@@ -21,12 +21,8 @@ struct SecretReportTests {
             echo '{"auths": {"127.0.0.1:1": {"auth": "YW5uOnMzY3JldA=="}}}' >config.json
             """)
         cluster.flags = ["--hook-dir", "\(cluster.base.path)/hooks"]
-        try cluster.start("m1", ["--hold-level", "11"])
         try cluster.form(managers: ["m1"], workers: ["w1"])
         try script(cluster, "secret create --generate password early; secret update --generate password early")
-        cluster.stop("m1")
-        try cluster.start("m1")
-        try #require(try eventually { try cluster.ask("status --format {{.Level}}").lines == ["\(FeatureLevel.own)"] })
         try makeCases(cluster)
 
         let expected = [
@@ -49,7 +45,6 @@ struct SecretReportTests {
         }
         #expect(lines.filter { !$0.contains("registry login") } == expected)
         #expect(lines.count { $0.hasSuffix("|given|registry login of private|never-rotated") } == 1)
-        #expect(try field("{{.Verified}} {{.Opened}} {{.Retired}}", of: "early", cluster) == "unknown unknown unknown")
         #expect(
             try field(#"{{join .Leavers " "}} / {{join .Readers ","}}"#, of: "shop_key", cluster)
                 == "ann / bob,root on m1")

@@ -382,10 +382,14 @@ struct LevelTests {
         #expect(manager.store.level == FeatureLevel.own && !isRaised())
     }
 
-    @Test func `a node of the version before joins an upgraded cluster only as a worker`() throws {
+    @Test func `a node of the version before joins an upgraded cluster only as a worker, and an older one not at all`() throws {
         let bench = try EnrolmentBench()
-        func failure(_ role: Role) throws -> Failure? {
-            bench.finish(bench.arrive(try bench.joiner(role)) { $0.level = FeatureLevel.lowest }).failure
+        func failure(_ role: Role, level: UInt32 = FeatureLevel.previous) throws -> Failure? {
+            bench.finish(bench.arrive(try bench.joiner(role)) { $0.level = level }).failure
+        }
+        for role in [Role.manager, .worker] {
+            let refusal = try failure(role, level: FeatureLevel.previous - 1)
+            #expect(refusal?.message.hasSuffix("is refused until its conclaved is upgraded") == true)
         }
         #expect(try failure(.manager)?.advice == "upgrade this node first")
         #expect(try failure(.worker) == nil)

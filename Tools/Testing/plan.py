@@ -57,7 +57,7 @@ SOAK_TESTS = [
     "systemd brings the daemon back after a hang, a read-only disk and a late address",
     "aws reads from moto, and curl signs as botocore does",
     "a store's values reach nginx in stages, and a deployer's driver stays off the host",
-    "a local network survives the upgrade and each update, and moves as a whole",
+    "a local network survives new settings and each update, and moves as a whole",
     "strict clients accept the chains, bad input changes nothing, and a new root waits for its tasks",
     "the recordings of a real Swarm replay",
     "a shop in the middle of a rotation gives the picture for the README",

@@ -130,10 +130,13 @@ struct Dialler {
     }
 
     /// Asks for a session, and returns whether the manager demands a renewal instead.
-    func mustRenew() throws -> Bool {
+    func mustRenew() throws -> Bool { try firstAnswer() == [.renewalDue] }
+
+    /// Asks for a session, and returns the types of the first frames that come back.
+    func firstAnswer() throws -> [FrameType] {
         var multiplexer = Multiplexer(.dialler, lane: .control, frameBytes: Limits.frameBytes, at: .zero)
         let answer = try exchange(.register, Register().encoded(), cut: .max).answer
-        return try multiplexer.receiveBytes(answer, at: .zero).map(\.type) == [.renewalDue]
+        return try multiplexer.receiveBytes(answer, at: .zero).map(\.type)
     }
 
     /// Opens a channel, sends one message, and returns the first frames that come back; empty: none do.
