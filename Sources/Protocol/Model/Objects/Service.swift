@@ -158,7 +158,7 @@ public struct Service: Message {
     public var ports: [PortConfig] = []
     public var virtualAddresses: [NetworkAddress] = []
     @Boxed public var jobStatus: JobStatus?
-    /// The level at which it was created, which selects its defaults; 0: below 11.
+    /// The level whose defaults it has: that of its creation, or 14 if it was older than 13; 0: below 11.
     public var firstLevel: UInt32 = 0
     /// No start or update has converged on `spec` yet. Level 11.
     public var isUnproven = false
@@ -180,6 +180,8 @@ public struct Service: Message {
     public var shares: [String] = []
     /// Its stack was stopped, so it gets no task until a start or a deploy. Level 13.
     public var isStopped = false
+    /// Where the engine is in a swarm, its tasks get the engine's own socket by default, as before level 12. Level 14.
+    public var seesEngineSwarm = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -210,6 +212,7 @@ public struct Service: Message {
         try coder.messages(21, "kept_volumes", &keptVolumes)
         try coder.strings(22, "shares", &shares)
         try coder.bool(23, "is_stopped", &isStopped)
+        try coder.bool(24, "sees_engine_swarm", &seesEngineSwarm)
         try coder.unknown(&unknown)
     }
 }

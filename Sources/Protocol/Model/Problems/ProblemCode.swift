@@ -144,10 +144,6 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// more than 15 minutes.
     /// - Remedy: [Fix the dependency and deploy again, or roll back](../Users/Services/DeployOrder.md).
     case deployHeld = "deploy-held"
-    /// A service that was created before an upgrade has no volume policy, and would move to an empty volume if its node
-    /// failed.
-    /// - Remedy: [Choose a policy](../Users/Services/Volumes.md).
-    case volumePolicyUnset = "volume-policy-unset"
     /// A task did not get data that an earlier task wrote: it has moved to another node, or has got a new unnamed
     /// volume. For the unnamed volumes that a release before 0.11.0 has left, it is only a warning.
     /// - Remedy: [Choose the data to use](../Users/Services/Volumes.md), as the problem's advice shows.
@@ -313,7 +309,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .jobFailed, .grantNeedsUpgrade,
             .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
-            .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
+            .unlockKeyUnseen, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
             .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .volumesUnlisted, .diskFilling,
             .packetLoss, .tasksKeepFailing, .imageUnavailable, .jobNotFinishing, .backupFailed, .backupOverdue,
