@@ -22,10 +22,10 @@ package enum AcceptanceRules {
             throw Failure(.invalid, "\(given.code) can't be accepted", why: "it is the state of one daemon")
         }
         // Accepting these two must not hide the next held driver or interrupted move, so nothing is stored for them.
-        if given.code == ProblemCode.driverHeld.rawValue, command.accept != nil, tx.level >= FeatureLevel.leavers {
+        if given.code == ProblemCode.driverHeld.rawValue, command.accept != nil, !tx.earlier.lacksDriverAuthors {
             return try DriverAuthorRules.acceptDriver(of: object, &tx)
         }
-        if given.code == ProblemCode.moveInterrupted.rawValue, command.accept != nil, tx.level >= FeatureLevel.moves {
+        if given.code == ProblemCode.moveInterrupted.rawValue, command.accept != nil, !tx.earlier.lacksSwarmMoves {
             return try SwarmMoveRules.acceptSwarmMove(of: object, &tx)
         }
         cluster.acceptances.removeAll {

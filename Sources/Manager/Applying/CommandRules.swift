@@ -47,15 +47,15 @@ enum CommandRules {
         case .noteBackup(let command): return try BackupRules.recordBackup(command, &tx)
         case .renewNode(let command): return try NodeRenewalRules.renewNode(command, &tx)
         case .turnKeys(let command): return try KeyRules.turnKeys(command, &tx)
-        case .changeCluster(let command) where !command.confirmedKey.isEmpty && tx.level >= FeatureLevel.identityTokens:
+        case .changeCluster(let command) where !command.confirmedKey.isEmpty && !tx.earlier.lacksIdentityTokens:
             return try IssuerRules.confirmKey(command.confirmedKey, &tx)
-        case .changeCluster(let command) where command.authority != nil && tx.level >= FeatureLevel.certificates:
+        case .changeCluster(let command) where command.authority != nil && !tx.earlier.lacksAuthority:
             return try AuthorityRules.steerAuthority(command.authority ?? AuthorityStep(), &tx)
-        case .changeCluster(let command) where command.concernsProblem && tx.level >= FeatureLevel.problems:
+        case .changeCluster(let command) where command.concernsProblem && !tx.earlier.lacksAcceptances:
             return try AcceptanceRules.changeAcceptances(command, &tx)
-        case .changeCluster(let command) where command.testsNotifications && tx.level >= FeatureLevel.slowFaults:
+        case .changeCluster(let command) where command.testsNotifications && !tx.earlier.lacksNotifications:
             return try NotificationRules.askForNotificationTest(&tx)
-        case .changeCluster(let command) where command.concernsMove && tx.level >= FeatureLevel.moves:
+        case .changeCluster(let command) where command.concernsMove && !tx.earlier.lacksSwarmMoves:
             return try SwarmMoveRules.noteSwarmMove(command, &tx)
         case .noteNotifications(let command): return NotificationRules.recordNotifications(command, &tx)
         case .resetTimes(let command): return RotationRules.resetTimes(command, &tx)

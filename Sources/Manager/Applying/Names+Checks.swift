@@ -12,7 +12,7 @@ extension Names {
     static func checkUnreserved(_ names: [String], beside old: [String], of service: String, _ at: ApplyContext)
         throws(Failure)
     {
-        guard at.level >= FeatureLevel.leavers,
+        guard !at.earlier.allowsAnyNetworkName,
             let name = names.first(where: { ServiceDomain.withholds($0, from: service) && !old.contains($0) })
         else { return }
         throw Failure(

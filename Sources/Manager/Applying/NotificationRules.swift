@@ -13,7 +13,7 @@ enum NotificationRules {
     /// Checks a secret that a command creates or changes, and marks a new one that has a reserved name.
     static func admitReceiver(_ secret: inout Secret, isNew: Bool, _ tx: Transaction) throws(Failure) {
         let takesReservedName =
-            isNew && tx.level >= FeatureLevel.slowFaults && NotifyContract.secrets.contains(secret.name)
+            isNew && !tx.earlier.lacksNotifications && NotifyContract.secrets.contains(secret.name)
         guard secret.isOfNotifications || takesReservedName else { return }
         guard secret.isPlain,
             [StackLabel.namespace, StackLabel.dockerNamespace].allSatisfy({ secret.spec?.labels[$0] == nil })

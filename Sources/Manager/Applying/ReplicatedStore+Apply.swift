@@ -73,7 +73,7 @@ package enum EntryRules {
         var outcome: Outcome
         do throws(Failure) {
             outcome = try PermissionRules.executeIfPermitted(command, &tx)
-            if tx.context.isOfFirstLevel { FirstLevelRules.finishFirstLevelEntry(&tx) }
+            if tx.earlier.lacksLaterRecords { FirstLevelRules.finishFirstLevelEntry(&tx) }
             AuthorityRules.advanceAuthority(&tx)
             RemovalRules.advanceRemovals(after: command, &tx)
         } catch {
@@ -113,7 +113,7 @@ package enum EntryRules {
             hash.fold(UInt64(change.object.kind.rawValue) << 8 | UInt64(change.action.rawValue))
         }
         // Managers compare this hash with every heartbeat, so each of them vouches for the trail's head.
-        if tx.store.level >= FeatureLevel.audit, !applied.audited.isEmpty { hash.fold(tx.store.audit.hash) }
+        if !tx.store.earlier.lacksAuditTrail, !applied.audited.isEmpty { hash.fold(tx.store.audit.hash) }
         tx.setStateHash(tx.store.isOfFirstLevel ? 0 : hash.value)
     }
 }

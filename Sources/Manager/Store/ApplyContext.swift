@@ -25,6 +25,9 @@ package struct ApplyContext {
     /// Whether the command is only tried out, so that no driver has given a new secret its value.
     package var isPreview = false
 
+    /// The old rules that hold for this entry.
+    package var earlier: EarlierRules { EarlierRules(level: level) }
+
     package init(index: Index, time: Timestamp, level: UInt32 = FeatureLevel.own) {
         self.index = index
         self.time = time

@@ -163,6 +163,9 @@ package struct ReplicatedStore: Sendable {
     /// The feature level that the cluster works at. Earlier releases never raised it, so the stored value may be lower.
     package var level: UInt32 { max(statedLevel ?? 0, FeatureLevel.lowest) }
 
+    /// The old rules that hold at the cluster's level.
+    package var earlier: EarlierRules { EarlierRules(level: level) }
+
     /// Why a node that offers this level can't be a manager; `nil`: it can.
     package func lackOfLevel(_ offered: UInt32) -> String? {
         offered >= level ? nil : "its version has feature level \(offered), and the cluster works at level \(level)"

@@ -40,7 +40,7 @@ extension Transaction {
         var object = object
         let old = Object.rows(in: store).shared(object.rowKey)
         var meta = revisedMeta(old?.value.meta, spec: spec)
-        if old == nil, level >= FeatureLevel.networks { meta.stack = object.labelledStack }
+        if old == nil, !earlier.lacksStackField { meta.stack = object.labelledStack }
         object.meta = meta
         var change = change(object.watchedAs, old == nil ? .created : .updated, name: object.name)
         change.stack = meta.stack

@@ -16,6 +16,8 @@ package struct Transaction {
 
     /// The feature level by whose rules the entry is applied. It may be lower than the store's.
     package var level: UInt32 { context.level }
+    /// The old rules that hold for this entry. They may differ from `store.earlier`.
+    package var earlier: EarlierRules { context.earlier }
     package var index: Index { context.index }
     package var time: Timestamp { context.time }
     package var actor: Actor? { context.actor }

@@ -22,7 +22,7 @@ extension AccountRules {
         for (_, row) in tx.store.allowances {
             for allowance in row.allowances { latest = max(latest, allowance.since) }
         }
-        if tx.level >= FeatureLevel.leavers {
+        if !tx.earlier.lacksRemovals {
             for (_, config) in tx.store.configs { latest = max(latest, config.newest?.created ?? .zero) }
             for (_, service) in tx.store.services { latest = max(latest, service.meta?.created ?? .zero) }
             for (_, task) in tx.store.tasks { latest = max(latest, task.meta?.created ?? .zero) }

@@ -19,14 +19,14 @@ enum AccountRules {
             for user in tx.store.users.values where user.isSuspended { setSuspended(user, false, &tx) }
             return Outcome { $0.revision = tx.index }
         }
-        if change.settles, tx.level >= FeatureLevel.leavers {
+        if change.settles, !tx.earlier.lacksRemovals {
             return try RemovalRules.settleRemovals(of: change.name, &tx)
         }
         var user = change.creates ? try makeUser(change, tx) : try tx.store.findUser(change.name)
         user.forgetExpired(tx.context)
         let changesPermits = change.removes || !change.permitsRemoved.isEmpty || !change.permitsAdded.isEmpty
         let end = changesPermits && user.permits.contains(where: \.showsValues) ? endOfAccess(tx) : tx.time
-        let removal = tx.level >= FeatureLevel.leavers ? tx.index : .zero
+        let removal = tx.earlier.lacksRemovals ? .zero : tx.index
         try user.changePermits(change, at: tx.time, endingAt: end, by: removal)
         try changeLogins(of: &user, change, tx)
         if change.resumes { user.isSuspended = false }
@@ -63,7 +63,7 @@ enum AccountRules {
             }
             user.keys.removeAll { $0.digits.hasPrefix(change.keyRemoved) }
         }
-        if tx.level >= FeatureLevel.signOn { try user.changeSignOn(change, tx.context) }
+        try user.changeSignOn(change, tx.context)
         if let key = change.key { user.keys.append(try checkedKey(key, tx)) }
         if var invitation = change.invitation {
             guard invitation.hash.count == 32, tx.store.indexes.users.byInvitation[invitation.hash] == nil else {
@@ -150,16 +150,6 @@ enum AccountRules {
         tx.putSilently(user)
     }
 
-    /// Ends the permits that expired before level 13. They begin no `Removal`, so the upgrade leaves the operator no
-    /// new work.
-    static func endEarlierPermits(_ tx: inout Transaction) {
-        for var user in tx.store.users.values where user.permits.contains(where: { $0.expires.hasPassed(at: tx.time) })
-        {
-            user.endExpiredPermits(at: tx.time, by: .zero)
-            tx.putSilently(user)
-        }
-    }
-
     /// Drops the ended permits that showed no value which is still kept, and merges the others until they fit the
     /// limit.
     private static func forgetEndedPermits(of user: inout User, _ store: ReplicatedStore) {
@@ -167,14 +157,14 @@ enum AccountRules {
         user.endedPermits.removeAll { permit in
             !permit.isOpen && oldest.map { $0 <= max(permit.expires, permit.closed) } != true
         }
-        if store.level >= FeatureLevel.leavers {
+        if !store.earlier.remembersLessPastAccess {
             user.endedPermits.joinPeriods(toFit: StoreLimits.permits, since: \.since) { earlier, later in
                 guard earlier.text == later.text else { return false }
                 let endedNoLater = !earlier.isOpen && earlier.closed <= max(later.expires, later.closed)
                 return later.isOpen || endedNoLater
             }
         }
-        if store.level >= FeatureLevel.closedGuards {
+        if !store.earlier.forgetsOldestAccess {
             user.endedPermits.mergeOldest(toFit: StoreLimits.permits) { $0.covering($1) }
         }
         user.endedPermits = user.endedPermits.suffix(StoreLimits.permits)

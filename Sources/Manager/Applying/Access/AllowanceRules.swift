@@ -18,8 +18,8 @@ enum AllowanceRules {
     static func changeAllowances(_ change: ChangeAllowances, _ tx: inout Transaction) throws(Failure) -> Outcome {
         try Names.checkStack(change.stack)
         var row = tx.store.allowances[change.stack] ?? StackAllowances { $0.stack = change.stack }
-        let isCurrent = tx.level >= FeatureLevel.leavers
-        let remembered: [AllowanceKind] = isCurrent ? [.secret, .root, .volume, .bind, .audience] : [.secret, .root]
+        let remembered: [AllowanceKind] =
+            tx.earlier.remembersLessPastAccess ? [.secret, .root] : [.secret, .root, .volume, .bind, .audience]
         for named in change.removed {
             let value = (try? resolved(named, tx.store).value) ?? named.value
             guard
@@ -41,8 +41,9 @@ enum AllowanceRules {
                 continue
             }
             _ = row.withdraw(at: AccountRules.endOfAccess(tx), remembering: remembered) { $0.isSame(as: allowance) }
-            // From level 12 on, nodes follow no link that a task could have planted.
-            if allowance.kind == .bind, !isCurrent { try checkNesting(of: allowance, beside: row, tx.store) }
+            if tx.earlier.refusesNestedBinds, allowance.kind == .bind {
+                try checkNesting(of: allowance, beside: row, tx.store)
+            }
             allowance.since = tx.time
             row.allowances.append(allowance)
             guard row.allowances.count <= StoreLimits.allowances else {
@@ -56,12 +57,12 @@ enum AllowanceRules {
         if !row.ended.isEmpty {
             let oldest = AccountRules.oldestVersionTime(in: tx.store)
             row.ended.removeAll { ended in oldest.map { $0 <= ended.ended } != true }
-            if isCurrent {
+            if !tx.earlier.remembersLessPastAccess {
                 row.ended.joinPeriods(toFit: StoreLimits.allowances, since: \.since) {
                     $0.isSame(as: $1) && $0.id == $1.id
                 }
             }
-            if tx.level >= FeatureLevel.closedGuards {
+            if !tx.earlier.forgetsOldestAccess {
                 row.ended.mergeOldest(toFit: StoreLimits.allowances) { first, second in
                     var widest = Allowance.root
                     widest.since = min(first.since, second.since)
@@ -125,7 +126,7 @@ enum AllowanceRules {
             break
         // The stack may create it.
         case .network
-        where store.level >= FeatureLevel.leavers && Names.isHost(given.value)
+        where !store.earlier.createsOnlyOwnNetworks && Names.isHost(given.value)
             && (try? store.findNetwork(given.value)) == nil
             && !Network.builtInNames.contains(given.value):
             break
@@ -156,10 +157,10 @@ enum AllowanceRules {
         case .certificateName:
             allowance.value = given.value.lowercased()
             try CertificateRules.checkName(allowance.value)
-        case .alias where store.level >= FeatureLevel.leavers:
+        case .alias where !store.earlier.allowsAnyNetworkName:
             allowance.value = given.value.lowercased()
             try require(!given.value.isEmpty, "a name such as smtp.example.com")
-        case .audience where store.level >= FeatureLevel.identityTokens:
+        case .audience where !store.earlier.lacksIdentityTokens:
             try IdentityTokenRules.checkAudience(given.value)
         case .subnet:
             try require(Subnet(given.value) != nil, "a range such as 10.20.0.0/16")
@@ -168,25 +169,6 @@ enum AllowanceRules {
         default: throw Failure(.invalid, "unknown kind of allowance")
         }
         return allowance
-    }
-
-    /// Refuses an allowed path that lies inside a writable one, or the reverse. A task can plant links in a path that
-    /// it may write, and so lead a mount below it anywhere.
-    private static func checkNesting(of allowance: Allowance, beside row: StackAllowances, _ store: ReplicatedStore)
-        throws(Failure)
-    {
-        guard let path = BindPath(allowance.value) else { return }
-        for other in store.allowances.values.filter({ $0.stack != row.stack }) + [row] {
-            for held in other.allowances.filter({ $0.kind == .bind }).compactMap({ BindPath($0.value) })
-            where held.canRedirect(path) || path.canRedirect(held) {
-                throw Failure(
-                    .conflict,
-                    "\(path.path.printable) can't be allowed beside \(held.path.printable) of stack \(other.stack)",
-                    why:
-                        "a task that writes the outer path could replace the inner one with a link to any file of the host",
-                    try: "paths beside each other, or the outer one with :ro")
-            }
-        }
     }
 
 }

@@ -11,7 +11,7 @@ enum DeployerNameRules {
     /// Records the names with a dot, an underscore or a placeholder that the command has added, and forgets those that
     /// no spec or live task has any more.
     static func noteDeployersNames(after before: ReplicatedStore, _ tx: inout Transaction) {
-        guard tx.store.level >= FeatureLevel.leavers else { return }
+        if tx.store.earlier.lacksDeployerNames { return }
         for case .service(let id) in tx.store.changes.map(\.object) {
             guard var service = tx.store.services[id] else { continue }
             let written = service.spec?.writtenNames ?? []

@@ -12,37 +12,16 @@ import Wire
 enum DriverAuthorRules {
     /// Adds the entry's user to the authors, if the entry changes the settings.
     static func noteAuthor(of secret: inout Secret, after old: Secret?, _ tx: Transaction) {
-        guard tx.level >= FeatureLevel.leavers else { return }
+        if tx.earlier.lacksDriverAuthors { return }
         guard secret.hasChosenSettings else { return secret.authors = [] }
         guard let user = tx.actor.flatMap({ tx.store.users[$0.userID] }), secret.hasOtherSettings(than: old) else {
             return
         }
         secret.addAuthor(user)
-        guard tx.level >= FeatureLevel.closedGuards,
+        guard !tx.earlier.allowsDriversOnLoopback,
             let offset = secret.authors.firstIndex(where: { $0.userID == user.id })
         else { return }
         secret.authors[offset].avoidsLoopback = true
-    }
-
-    /// Fills in the authors when the cluster reaches level 12. Earlier levels recorded them only in the audit trail,
-    /// which does not tell settings from other updates, so every user who created or updated the secret counts.
-    static func findAuthorsInAudit(_ tx: inout Transaction) {
-        guard !tx.store.users.isEmpty, !tx.store.programNames.isEmpty else { return }
-        let byName = Dictionary(grouping: tx.store.users.values, by: \.name)
-        var read = ReadAudit()
-        while let records = tx.store.audit.records(read), let last = records.last {
-            for record in records
-            where record.refusal == 0 && ["secret.create", "secret.update"].contains(record.action) {
-                let named = byName[String(record.actor.prefix { $0 != "@" })] ?? []
-                guard let user = named.filter({ $0.created <= record.time }).max(by: { $0.created < $1.created }),
-                    var secret = tx.store.secret(named: record.name), secret.id.bytes == record.id,
-                    secret.hasChosenSettings
-                else { continue }
-                secret.addAuthor(user)
-                tx.putSilently(secret)
-            }
-            read.after = last.sequence
-        }
     }
 
     /// Makes the administrator who accepts a held driver its only author. They have seen only the present settings. So
@@ -77,7 +56,7 @@ extension Secret {
             || rotationSpec.seeds != old?.rotationSpec.seeds
     }
 
-    fileprivate mutating func addAuthor(_ user: User) {
+    mutating func addAuthor(_ user: User) {
         guard !authors.contains(where: { $0.userID == user.id }) else { return }
         authors.append(
             DriverAuthor {

@@ -87,8 +87,8 @@ extension Command {
     /// Whether the store that the command leaves must be checked too.
     fileprivate func hasCheckedResult(_ at: ApplyContext) -> Bool {
         switch self {
-        case .createSecret(let create): create.spec?.hasPrograms == true && at.level >= FeatureLevel.leavers
-        case .updateSecret(let update): update.spec?.hasPrograms == true && at.level >= FeatureLevel.leavers
+        case .createSecret(let create): create.spec?.hasPrograms == true && !at.earlier.leavesDriverServersUnchecked
+        case .updateSecret(let update): update.spec?.hasPrograms == true && !at.earlier.leavesDriverServersUnchecked
         case .createService, .updateService, .createNetwork, .publishStack, .undoDeploy: true
         case .steerStack(let steer): steer.action == .restart
         default: false

@@ -9,14 +9,6 @@ import Wire
 /// specs, configs and drivers that they could change have been deployed again or accepted. It is then *closed*, when
 /// the tasks from before that have stopped. `Removal` finds what is left.
 package enum RemovalRules {
-    /// Begins the removals of the users that were removed below level 12, which did not follow what they had left.
-    static func beginEarlierRemovals(_ tx: inout Transaction) {
-        for var user in tx.store.users.values where user.removed != .zero {
-            user.markRemoved(at: user.removed, endingAt: user.removed, by: tx.index)
-            tx.putSilently(user)
-        }
-    }
-
     /// Settles and closes the removals that have nothing left after this command.
     static func advanceRemovals(after command: Command, _ tx: inout Transaction) {
         guard !tx.store.indexes.users.withOpenRemovals.isEmpty else { return }

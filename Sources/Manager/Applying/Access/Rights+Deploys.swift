@@ -113,7 +113,7 @@ extension Rights {
             spec.hook = ""
             return try violation(of: spec, in: stack)
         }
-        spec.keepSettings(of: held, level: store.level)
+        spec.keepSettings(of: held, earlier: store.earlier)
         var change = staged.change ?? VersionChange()
         // These only say how a new value would be taken.
         if !hasValue, !change.rotate {
@@ -148,8 +148,8 @@ extension Rights {
         let isOwn = held?.meta?.stack == bounds.stack
         let isNew =
             held == nil && !store.isNamedByServices(name) && store.networkReach.nodeWithEngineNetwork(name) == nil
-        // From level 12 on, a new network may lack the stack's prefix, and then needs an allowance.
-        let mayHaveName = bounds.owns(name: name) || store.level >= FeatureLevel.leavers
+        // A new network may lack the stack's prefix, and then needs an allowance.
+        let mayHaveName = bounds.owns(name: name) || !store.earlier.createsOnlyOwnNetworks
         let isCreated = isNew && mayHaveName
         if isOwn || isCreated {
             // A subnet that an administrator has given the network stays.

@@ -22,7 +22,7 @@ extension Rights {
             }
             guard case .network(let id) = change.object, change.name != Network.ingressName else { continue }
             // A network that is allowed by its name may be made when a service first names it.
-            let countsRoot = store.level >= FeatureLevel.leavers
+            let countsRoot = !store.earlier.createsOnlyOwnNetworks
             func admitsNetwork(_ bounds: StackBounds) -> Bool {
                 let admitsEverything = countsRoot && bounds.has(.root)
                 return admitsEverything || bounds.allows(network: change.name)
@@ -61,7 +61,7 @@ extension Rights {
     /// Refuses a driver that would call a service beyond its stack's reach. The request alone can't tell: a host's name
     /// is bound to a service only when the command is executed.
     private func checkServers(of secret: Secret, _ after: ReplicatedStore) throws(Failure) {
-        guard after.level >= FeatureLevel.leavers, secret.hasOtherSettings(than: store.secret(secret.id)),
+        guard !after.earlier.leavesDriverServersUnchecked, secret.hasOtherSettings(than: store.secret(secret.id)),
             let bound = StackBounds(of: secret.stack, in: after).unreachable(
                 among: secret.boundServices(in: secret.programOptions))
         else { return }

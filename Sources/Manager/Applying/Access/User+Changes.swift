@@ -10,14 +10,14 @@ extension User {
     /// Whether nothing is left to say about a user that was removed.
     var isForgotten: Bool { removed != .zero && endedPermits.isEmpty }
 
-    /// Drops the keys, invitations and tokens that have expired, and ends such permits. From level 13 on, an expired
+    /// Drops the keys, invitations and tokens that have expired, and ends such permits. An expired
     /// permit begins a `Removal`, as if this entry had taken it away.
     mutating func forgetExpired(_ at: ApplyContext) {
         let time = at.time
         keys.removeAll { $0.expires.hasPassed(at: time) }
         invitations.removeAll { $0.expires.hasPassed(at: time) }
         spentTokens.removeAll { $0.expires.hasPassed(at: time) }
-        endExpiredPermits(at: time, by: at.level >= FeatureLevel.closedGuards ? at.index : .zero)
+        endExpiredPermits(at: time, by: at.earlier.expiresPermitsQuietly ? .zero : at.index)
     }
 
     mutating func endExpiredPermits(at time: Timestamp, by removal: Index) {

@@ -11,6 +11,7 @@ import Wire
 extension User {
     /// Demands single sign-on or withdraws the demand, if the change asks for either.
     mutating func changeSignOn(_ change: ChangeUser, _ at: ApplyContext) throws(Failure) {
+        if at.earlier.lacksSignOn { return }
         if let wanted = change.signOn {
             try wanted.checkSettings()
             let earlier = signOn

@@ -16,7 +16,7 @@ import Store
 enum AuthorityRules {
     /// Begins the next stage if it is due. Called after every command, since many kinds of them can release a version.
     static func advanceAuthority(_ tx: inout Transaction) {
-        guard tx.level >= FeatureLevel.certificates, tx.store.secretIDs(with: .root) != nil else { return }
+        guard !tx.earlier.lacksAuthority, tx.store.secretIDs(with: .root) != nil else { return }
         while var secret = tx.store.secret(named: CertificateContract.authority), let old = secret.authority,
             var state = nextState(after: old, of: secret, tx)
         {
@@ -32,7 +32,7 @@ enum AuthorityRules {
             tx.put(secret)
             guard state.stage != .unspecified else { continue }
             // A later backup has the new root, and its restore completes the replacement.
-            if old.stage == .unspecified, tx.level >= FeatureLevel.slowFaults {
+            if old.stage == .unspecified, !tx.earlier.lacksRevocationIndex {
                 tx.editCluster { cluster, at in cluster.revoked = at.index }
             }
             for var certificate in tx.store.certificates {

@@ -20,7 +20,7 @@ enum CertificateRules {
         throws(Failure)
     {
         let role = secret.driverTraits.authorityRole
-        guard at.level >= FeatureLevel.certificates else {
+        if at.earlier.lacksAuthority {
             guard role != nil else { return }
             throw Failure(.unimplemented, "certificates need all managers to be upgraded", try: "conclave status")
         }

@@ -8,11 +8,11 @@ import Wire
 /// every service.
 enum GrantSpecRules {
     /// Checks a grant's spec, and does nothing for a service's.
-    static func checkGrant(_ spec: ServiceSpec, level: UInt32) throws(Failure) {
+    static func checkGrant(_ spec: ServiceSpec, earlier: EarlierRules) throws(Failure) {
         guard let task = spec.task, let grant = task.grant else { return }
         // The code is the one that earlier versions give to a service without a runtime.
-        guard level >= FeatureLevel.consumers else {
-            throw Failure(.invalid, "grants need level \(FeatureLevel.consumers)")
+        if earlier.lacksGrants {
+            throw Failure(.invalid, "grants need level 9")
         }
         guard spec == bareGrant(of: spec), spec.labels[StackLabel.namespace] == nil else {
             throw Failure(

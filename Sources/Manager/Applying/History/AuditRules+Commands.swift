@@ -17,12 +17,12 @@ extension AuditRules {
             return AuditRecord("cluster.create", tx.context, detail: "on \(bootstrap.node?.name ?? "")")
         case .createSecret(let create):
             return auditRecord("create", .secret(create.id), tx, else: create.spec?.name)
-        case .updateSecret(let update) where update.change?.retire == true && tx.level >= FeatureLevel.sets:
+        case .updateSecret(let update) where update.change?.retire == true && !tx.earlier.ignoresRetireRequests:
             return auditRecord("retire", .secret(update.id), tx)
         case .updateSecret(let update)
         where update.change?.rollout?.leaked == true && tx.store.secrets[update.id]?.isTokenIssuer == true:
             return auditRecord("rotate", .secret(update.id), tx, "after a leak")
-        case .updateSecret(let update) where update.change?.rotate == true && tx.level >= FeatureLevel.drivers:
+        case .updateSecret(let update) where update.change?.rotate == true && !tx.earlier.lacksDrivers:
             return auditRecord("rotate", .secret(update.id), tx)
         // A hundred services' tokens would fill the trail within weeks.
         case .rotationResult(let result)
@@ -33,7 +33,7 @@ extension AuditRules {
             else { return nil }
             let keyID = issuer[version: issuer.completed]?.obtained?.keyID ?? ""
             return AuditRecord("issuer.activate", tx.context, name: keyID, detail: "seen at the issuer's URL")
-        case .changeCluster(let change) where !change.confirmedKey.isEmpty && tx.level >= FeatureLevel.identityTokens:
+        case .changeCluster(let change) where !change.confirmedKey.isEmpty && !tx.earlier.lacksIdentityTokens:
             return AuditRecord("issuer.activate", tx.context, name: change.confirmedKey, detail: "confirmed")
         case .rotationResult(let result):
             return outcome.version == 0 ? nil : auditRecord("update", .secret(result.secretID), tx, version)
@@ -48,7 +48,7 @@ extension AuditRules {
                 update.change?.rollback == true ? "rollback" : "update", .config(update.id), tx, version)
         case .removeConfig(let remove): return auditRecord("remove", .config(remove.id), tx)
         case .createService(let create):
-            let name = tx.level >= FeatureLevel.consumers ? create.spec?.workload.storedName : create.spec?.name
+            let name = tx.earlier.lacksGrants ? create.spec?.name : create.spec?.workload.storedName
             return auditRecord("create", .service(create.id), tx, usedSecrets(create.id), else: name)
         case .updateService(let update):
             return auditRecord(
@@ -94,22 +94,22 @@ extension AuditRules {
             return AuditRecord("backup.\(verb)", tx.context)
         case .turnKeys(let turn):
             return turn.activated == 0 ? nil : AuditRecord("keys.rotate", tx.context, detail: "epoch \(turn.activated)")
-        case .changeCluster(let change) where change.authority != nil && tx.level >= FeatureLevel.certificates:
+        case .changeCluster(let change) where change.authority != nil && !tx.earlier.lacksAuthority:
             let skipped = change.authority?.skipped.joined(separator: ", ") ?? ""
             return AuditRecord(
                 change.authority?.pauses == true ? "authority.pause" : "authority.resume", tx.context,
                 detail: skipped.isEmpty ? "" : "without \(skipped)")
-        case .changeCluster(let change) where change.concernsProblem && tx.level >= FeatureLevel.problems:
+        case .changeCluster(let change) where change.concernsProblem && !tx.earlier.lacksAcceptances:
             let problem = change.accept ?? change.reopen ?? Acceptance()
             return AuditRecord(
                 change.accept == nil ? "problem.reopen" : "problem.accept", tx.context, name: problem.code,
                 detail: [problem.object?.text ?? "", problem.note].filter { !$0.isEmpty }.joined(separator: ": "))
-        case .changeCluster(let change) where change.testsNotifications && tx.level >= FeatureLevel.slowFaults:
+        case .changeCluster(let change) where change.testsNotifications && !tx.earlier.lacksNotifications:
             return AuditRecord("notify.test", tx.context)
-        case .changeCluster(let change) where change.concernsMove && tx.level >= FeatureLevel.moves: return nil
+        case .changeCluster(let change) where change.concernsMove && !tx.earlier.lacksSwarmMoves: return nil
         case .changeCluster(let change) where change.unlocked != .none:
             return auditRecord("unlock", .node(change.unlocked), tx)
-        case .changeCluster(let change) where !change.compromised.isEmpty && tx.level >= FeatureLevel.sets:
+        case .changeCluster(let change) where !change.compromised.isEmpty && !tx.earlier.ignoresCompromisedNodes:
             return AuditRecord("node.compromised", tx.context, name: change.compromised)
         case .changeCluster(let change): return AuditRecord("cluster.update", tx.context, detail: detail(change))
         case .raiseLevel(let raise): return AuditRecord("cluster.upgrade", tx.context, detail: "level \(raise.level)")

@@ -8,9 +8,9 @@ import Store
 /// Every manager writes the trail itself, and must word a record alike, or their hashes differ. So a change of any text
 /// here needs a new level.
 enum AuditRules {
-    /// Adds records to the audit trail, which clusters of the first three levels don't have.
+    /// Adds records to the audit trail.
     static func append(_ records: [AuditRecord], _ tx: inout Transaction) {
-        guard tx.store.level >= FeatureLevel.audit else { return }
+        if tx.store.earlier.lacksAuditTrail { return }
         for record in records { tx.appendToAudit(record) }
     }
 
@@ -29,7 +29,8 @@ enum AuditRules {
             else { continue }
             let verb = rollout.state == .completed ? "complete" : "rollback"
             audited.append(
-                auditRecord(verb, change.object, tx, tx.level >= FeatureLevel.sets ? detail(rollout, tx.context) : ""))
+                auditRecord(
+                    verb, change.object, tx, tx.earlier.auditsRolloutsWithoutDetail ? "" : detail(rollout, tx.context)))
         }
         return audited
     }
@@ -55,7 +56,7 @@ enum AuditRules {
         let name =
             tx.store.changes.first { $0.object == object }?.name ?? tx.store.auditTexts(of: object)?.name ?? wanted
             ?? ""
-        if object.kind == .service, tx.level >= FeatureLevel.consumers {
+        if object.kind == .service, !tx.earlier.lacksGrants {
             let workload = Workload(storedName: name)
             return AuditRecord(
                 "\(workload.noun).\(verb)", tx.context, name: workload.name, id: object.id, detail: detail)
@@ -68,7 +69,7 @@ enum AuditRules {
         let steps = rollout.steps.prefix(8).map { "\($0.name) v\($0.from) → v\($0.to)" }
         let versions = (steps + (rollout.steps.count > 8 ? ["…"] : [])).joined(separator: ", ")
         let cause =
-            at.level < FeatureLevel.problems ? EarlierTexts.withoutOutput(rollout.message) : rollout.fault?.text ?? ""
+            at.earlier.storesFaultsAsText ? EarlierTexts.withoutOutput(rollout.message) : rollout.fault?.text ?? ""
         return rollout.state == .completed ? versions : "\(versions); \(cause)"
     }
 

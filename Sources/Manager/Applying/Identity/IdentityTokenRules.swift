@@ -15,7 +15,7 @@ enum IdentityTokenRules {
     static func admit(_ secret: inout Secret, after old: Secret?, _ change: VersionChange?, _ tx: Transaction)
         throws(Failure)
     {
-        guard tx.level >= FeatureLevel.identityTokens, secret.spec?.driver != nil || old?.spec?.driver != nil else {
+        guard !tx.earlier.lacksIdentityTokens, secret.spec?.driver != nil || old?.spec?.driver != nil else {
             return
         }
         guard !secret.isTokenIssuer, old?.isTokenIssuer != true else {

@@ -14,7 +14,7 @@ enum JobRules {
     ///
     /// - Parameter isRollback: an earlier `forceUpdate` that comes back is not a request for a run.
     static func updateJobStatus(of service: inout Service, isRollback: Bool = false, _ tx: Transaction) {
-        guard tx.level >= FeatureLevel.networks, let spec = service.spec, let job = spec.job else {
+        guard !tx.earlier.lacksJobs, let spec = service.spec, let job = spec.job else {
             service.jobStatus = nil
             return
         }

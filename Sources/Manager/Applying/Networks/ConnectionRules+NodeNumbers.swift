@@ -11,7 +11,7 @@ extension ConnectionRules {
 
     /// Gives a node the number from which its address in the tunnel follows.
     static func numberNode(_ node: inout Node, _ tx: Transaction) {
-        node.networkNumber = tx.level >= FeatureLevel.networks ? freeNetworkNumber(for: node.id, tx.store) : 0
+        node.networkNumber = tx.earlier.lacksNodeNumbers ? 0 : freeNetworkNumber(for: node.id, tx.store)
     }
 
     static func freeNetworkNumber(for node: NodeID, _ store: ReplicatedStore) -> UInt32 {
@@ -20,7 +20,7 @@ extension ConnectionRules {
         return number
     }
 
-    /// Numbers the nodes of a cluster that reaches level 7.
+    /// Numbers the nodes that have no number yet.
     static func numberAllNodes(_ tx: inout Transaction) {
         for var node in tx.store.nodes.values where node.networkNumber == 0 {
             node.networkNumber = freeNetworkNumber(for: node.id, tx.store)

@@ -20,7 +20,7 @@ enum ConnectionRules {
     /// Finds what a service's current spec needs; the store stays as it is until `putConnected`.
     static func connecting(_ service: Service, _ tx: Transaction) throws(Failure) -> ConnectedService {
         var connected = ConnectedService(service: service)
-        guard tx.level >= FeatureLevel.networks, let spec = service.spec, let task = spec.task else { return connected }
+        guard !tx.earlier.lacksNetworks, let spec = service.spec, let task = spec.task else { return connected }
         connected.service.ports = try tx.store.addressRules.numberedPorts(of: service)
         if !tx.context.defersCrossChecks { try tx.store.addressRules.checkPortsAreFree(connected.service) }
         connected.service.virtualAddresses = []
@@ -84,7 +84,7 @@ enum ConnectionRules {
     /// becomes wrong (see `NamePins`). A task that runs only once, such as a migration, is never interrupted for a
     /// name, and gets no record.
     static func recordPinnedNames(of task: inout StoredTask, _ tx: Transaction) {
-        guard tx.level >= FeatureLevel.pinnedNames, task.kind == .service, !task.isStep,
+        guard !tx.earlier.lacksPinnedNames, task.kind == .service, !task.isStep,
             task.spec?.restart?.condition != RestartCondition.none
         else { return }
         task.pinnedNames = Array(tx.store.namePins.pinnedNames(of: task).prefix(PinnedName.maxRecorded))

@@ -53,7 +53,7 @@ package enum NetworkRules {
                 try: "give the network another name, or remove the stack first")
         }
         // An engine can't make an existing network internal, or the reverse.
-        guard !held.isLocal || spec.isInternal == held.spec?.isInternal || tx.level < FeatureLevel.order else {
+        guard !held.isLocal || spec.isInternal == held.spec?.isInternal || tx.earlier.allowsChangeOfInternal else {
             throw Failure(
                 .conflict, "internal can't be changed for the local network \(spec.name)",
                 why: "each node's engine has already created it",
@@ -79,7 +79,7 @@ package enum NetworkRules {
         guard held?.isLocal != false else { throw Failure(.conflict, "network \(name) spans the nodes already") }
         let spec = held?.spec ?? NetworkSpec { $0.name = name }
         // Tasks in an engine's network keep it from being removed, so its removal can't be a condition of their move.
-        let leavesEngine = command.leavesEngineNetwork && tx.level >= FeatureLevel.moves
+        let leavesEngine = command.leavesEngineNetwork && !tx.earlier.staysInEngineNetworks
         if let why = tx.store.networkReach.reasonToStayLocal(spec, leavingEngine: leavesEngine) {
             throw Failure(
                 .conflict, "network \(name) can't span the nodes", why: why,
@@ -140,12 +140,13 @@ package enum NetworkRules {
     /// out to have one of that name. A node reports its engine's networks only every few seconds, so the service
     /// probably meant that one.
     static func yieldToEngineNetworks(of node: Node, _ tx: inout Transaction) {
+        if tx.earlier.lacksNetworks { return }
         for name in node.description?.network?.engineNetworks ?? [] {
             guard var network = tx.store.network(named: name), network.isImplicit, !network.isLocal,
                 tx.time < (network.meta?.created ?? .zero).adding(milliseconds: 60_000)
             else { continue }
             // A network that was moved has another name in the engines, and has left this one on purpose.
-            if network.engineName != name, tx.level >= FeatureLevel.moves { continue }
+            if network.engineName != name, !tx.earlier.staysInEngineNetworks { continue }
             network.isLocal = true
             network.prefix = 0
             tx.put(network)
@@ -195,14 +196,7 @@ extension NetworkRules {
         guard !leavingEngine, let owner = store.networkReach.nodeWithEngineNetwork(spec.name) else {
             return "conclaved diagnose on that host, and then conclave network move \(spec.name)"
         }
-        guard store.level >= FeatureLevel.moves else { return adviceToRemoveEngineNetwork(spec.name, on: owner, store) }
+        if store.earlier.staysInEngineNetworks { return adviceToRemoveEngineNetwork(spec.name, on: owner, store) }
         return "conclave network move --force \(spec.name), which takes the tasks out of the engine's network"
-    }
-
-    /// The advice includes a wait, since a node reports its routes only every few seconds.
-    private static func adviceToRemoveEngineNetwork(_ name: String, on owner: Node, _ store: ReplicatedStore) -> String
-    {
-        "scale its services to 0, remove network \(name) with the engine's own command on \(store.shownName(owner)), "
-            + "run conclave network move \(name) ten seconds later, and deploy again"
     }
 }

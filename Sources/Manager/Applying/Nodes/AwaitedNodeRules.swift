@@ -39,6 +39,7 @@ enum AwaitedNodeRules {
 
     /// A host that joins under the name of a removed, awaited node is awaited instead of it.
     static func awaitReturned(_ node: inout Node, _ tx: inout Transaction) {
+        if tx.earlier.lacksAwaitedNodes { return }
         let name = node.name.folded
         guard tx.store.cluster?.absentNodes.contains(where: { $0.name.folded == name }) == true else { return }
         tx.cluster?.absentNodes.removeAll { $0.name.folded == name }

@@ -14,14 +14,14 @@ enum ClusterSettingsRules {
             throw Failure(.unavailable, "the leader has not listed the cluster's keys yet", try: "again in a second")
         }
         if command.unlocked != .none { return try recordUnlock(of: command.unlocked, &tx) }
-        if !command.compromised.isEmpty, tx.level >= FeatureLevel.sets {
+        if !command.compromised.isEmpty, !tx.earlier.ignoresCompromisedNodes {
             return try ExposureRules.markExposed(to: command.compromised, &tx)
         }
         var spec = cluster.spec ?? ClusterSpec()
         var command = command
         // A leader of level 3 passes on this field without knowing it, and so does not apply it.
-        if tx.store.level < FeatureLevel.audit { command.auditDays = 0 }
-        if tx.store.level < FeatureLevel.paths {
+        if tx.store.earlier.lacksAuditTrail { command.auditDays = 0 }
+        if tx.store.earlier.lacksAddressPools {
             command.addressPools = []
             command.subnetPrefix = 0
             command.nodePool = ""
@@ -51,7 +51,7 @@ enum ClusterSettingsRules {
         cluster.recommitKeys()
         // Docker's clients read the unlock key between reading the spec and updating it at that revision.
         let receipt = ChangeCluster { $0.seenUnlockEpoch = command.seenUnlockEpoch }
-        tx.put(cluster, spec: command != receipt || tx.level < FeatureLevel.gateway)
+        tx.put(cluster, spec: command != receipt || tx.earlier.revisesSpecOnReceipt)
         return tx.success(cluster.id)
     }
 

@@ -35,7 +35,7 @@ enum JoinTokenRules {
         } else if cluster.standingToken(token.role) != nil {
             cluster.rotateTokens { $0.role == token.role }
         }
-        if tx.level >= FeatureLevel.slowFaults, !token.limited,
+        if !tx.earlier.lacksRevocationIndex, !token.limited,
             cluster.tokens.contains(where: { $0.role == token.role })
         {
             cluster.revoked = tx.index

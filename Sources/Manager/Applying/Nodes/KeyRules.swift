@@ -100,7 +100,7 @@ enum KeyRules {
             default: break
             }
         }
-        if at.level >= FeatureLevel.sets, state.stagedKeys.contains(where: { $0.kind == .link || $0.kind == .root }) {
+        if !at.earlier.lacksKeyTurnIndex, state.stagedKeys.contains(where: { $0.kind == .link || $0.kind == .root }) {
             state.turned = at.index
         }
         state.stagedEpoch = 0
@@ -132,7 +132,7 @@ enum KeyRules {
         guard hasOneLeft, var cluster = tx.store.cluster, cluster.keyState != nil else { return }
         let isLocked = cluster.lock?.autolock == true
         cluster.keyState?.want([.payload, .link] + (isLocked ? [.unlock] : []))
-        cluster.rotateTokens { $0.role == .manager || tx.level >= FeatureLevel.returns }
+        cluster.rotateTokens { $0.role == .manager || !tx.earlier.keepsWorkerTokens }
         tx.cluster = cluster
     }
 }

@@ -66,7 +66,7 @@ enum NodeRules {
             outcome.member = node.member
         }
         ConnectionRules.numberNode(&node, tx)
-        if tx.level >= FeatureLevel.keptData { AwaitedNodeRules.awaitReturned(&node, &tx) }
+        AwaitedNodeRules.awaitReturned(&node, &tx)
         tx.put(withSpecDefaults(node), spec: true)
         return outcome
     }
@@ -111,7 +111,7 @@ enum NodeRules {
             node.memberState = .unspecified
             node.keyringCommitment = Bytes()
             node.roleSince = tx.index
-            if tx.level >= FeatureLevel.users {
+            if !tx.earlier.lacksManagerEnds {
                 ExposureRules.recordFormerManager(node, until: AccountRules.endOfAccess(tx), &tx)
             }
             KeyRules.noteManagersChanged(hasOneLeft: true, &tx)
@@ -154,7 +154,7 @@ enum NodeRules {
             tx.put(cluster)
         }
         if node.role == .manager { KeyRules.noteManagersChanged(hasOneLeft: true, &tx) }
-        if tx.level >= FeatureLevel.keptData { HomeRules.keepClaimedIdentities(on: node, &tx) }
+        if !tx.earlier.losesClaimedIdentities { HomeRules.keepClaimedIdentities(on: node, &tx) }
         tx.remove(node)
         if node.isAwaited, !node.isLost { AwaitedNodeRules.noteAbsent(node, &tx) }
         ExposureRules.recordRemoval(of: node, &tx)
@@ -170,13 +170,13 @@ enum NodeRules {
             if let status = observation.status { node.status = status }
             if let description = observation.description { node.description = description }
             if node.accepted == nil { node.accepted = observation.accepted }
-            if tx.level >= FeatureLevel.volumes { HomeRules.noticeVolumes(of: &node, after: before, &tx) }
-            if tx.level >= FeatureLevel.keptData { AwaitedNodeRules.noticeAnswer(of: &node, after: before) }
-            if tx.level >= FeatureLevel.places { HomeRules.noticePlaces(of: node, after: before, &tx) }
+            HomeRules.noticeVolumes(of: &node, after: before, &tx)
+            if !tx.earlier.lacksAwaitedNodes { AwaitedNodeRules.noticeAnswer(of: &node, after: before) }
+            HomeRules.noticePlaces(of: node, after: before, &tx)
             if node != before { tx.put(node) }
-            if tx.level >= FeatureLevel.keptData { KeptDataRules.noticeKeptData(of: node, after: before, &tx) }
-            if tx.level >= FeatureLevel.networks { NetworkRules.yieldToEngineNetworks(of: node, &tx) }
-            if tx.level >= FeatureLevel.returns { TaskRules.takeBackTasks(observation.keptTasks, from: node, &tx) }
+            if !tx.earlier.lacksKeptData { KeptDataRules.noticeKeptData(of: node, after: before, &tx) }
+            NetworkRules.yieldToEngineNetworks(of: node, &tx)
+            TaskRules.takeBackTasks(observation.keptTasks, from: node, &tx)
         }
         return Outcome { $0.revision = tx.index }
     }

@@ -24,7 +24,7 @@ enum HoldRules {
         let fetched = Set((asked + asked.flatMap(tx.store.members)).map(\.source))
         let moving = fetched.union(
             changed.filter { tx.store.versioned($0).flatMap { tx.store.activeRollout(of: $0) }?.attempt == tx.index })
-        if tx.level >= FeatureLevel.migrations {
+        if !tx.earlier.repeatsOnlyFailedMigrations {
             // A file that only completed migrations read has its new version at once, without a rollout.
             let renewed = changed.filter { tx.store.currentVersion(of: $0) != before.currentVersion(of: $0) }
             try MigrationRules.repeatMigrations(among: named, moving: moving.union(renewed), after: before, &tx)
@@ -50,7 +50,7 @@ enum HoldRules {
             try FootprintRules.checkFootprint(of: service, tx)
             tx.put(service)
         }
-        if tx.level < FeatureLevel.migrations {
+        if tx.earlier.repeatsOnlyFailedMigrations {
             try MigrationRules.repeatFailedJobs(awaitedBy: named, after: before, &tx)
         }
     }

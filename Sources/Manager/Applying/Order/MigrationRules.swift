@@ -57,7 +57,7 @@ enum MigrationRules {
 
     /// The last runs of those migrations whose secrets or configs have changed since.
     private static func outdatedRuns(of migrations: [Service], _ tx: Transaction) -> [ServiceID: MigrationRun] {
-        guard tx.level >= FeatureLevel.outdatedMigrations else { return [:] }
+        if tx.earlier.ignoresOutdatedMigrations { return [:] }
         var runs: [ServiceID: MigrationRun] = [:]
         for migration in migrations {
             guard let run = MigrationRun(of: migration.id, in: tx.store), !run.changedSources.isEmpty else { continue }
@@ -71,21 +71,6 @@ enum MigrationRules {
         for var task in tx.store.tasks(of: service) where task.isBegunMigration && task.isActive {
             task.desired = .shutdown
             tx.put(task)
-        }
-    }
-
-    /// Below level 12, only a migration that has failed for good runs again, with each deploy that waits for it.
-    static func repeatFailedJobs(
-        awaitedBy named: [ServiceID], after before: ReplicatedStore, _ tx: inout Transaction
-    ) throws(Failure) {
-        let held = named.compactMap { tx.store.services[$0] }.filter { $0.hold != nil }
-        let names = Set(held.flatMap(\.awaitedMigrationNames))
-        for job in names.sorted().compactMap(tx.store.service(named:)) where named.contains(job.id) && job.hold == nil {
-            if !job.replacesTasks(of: before.services[job.id]),
-                tx.store.awaitedMigrations.hasFailedForGood(job, at: tx.time)
-            {
-                try runAgain(job, &tx)
-            }
         }
     }
 

@@ -20,7 +20,7 @@ extension RolloutRules {
         outcome.version = update.target.version
         guard update.isAsked else { return outcome }
         var spec = change.map { $0.rollout ?? RolloutSpec() }
-        if tx.level >= FeatureLevel.sets { spec?.rollback = change?.rollback == true }
+        if !tx.earlier.lacksSetRollbacks { spec?.rollback = change?.rollback == true }
         (outcome.rolloutID, outcome.unchanged) = rollOut([update.target] + update.along, spec, &tx)
         // Unchanged content creates no revision, and the next update may expect the revision in this answer.
         if outcome.unchanged, let meta = tx.store.versioned(update.target.source)?.meta {
@@ -64,7 +64,7 @@ extension RolloutRules {
         }
         // A request for the versions that an active rollout is replacing reverses that rollout. Only an explicit
         // rollback does so for a set.
-        let mayReverseSet = spec.rollback && tx.level >= FeatureLevel.sets
+        let mayReverseSet = spec.rollback && !tx.earlier.lacksSetRollbacks
         if var rollout = tx.store.activeRollout(moving[0].object.standing), rollout.state.isForward,
             !rollout.isIrreversible,
             rollout.steps.count == 1 || mayReverseSet,
@@ -73,7 +73,7 @@ extension RolloutRules {
                 to == object.completed && rollout.steps[object.source].map { $0.to != to } == true
             })
         {
-            rollout.storeFault(.askedBack, level: tx.level)
+            rollout.storeFault(.askedBack, earlier: tx.earlier)
             reverseRollout(&rollout, &tx)
             putRollout(rollout, &tx)
             return (rollout.id, false)
@@ -94,7 +94,7 @@ extension RolloutRules {
     /// Whether the object is a registry login that needs no rollout. No program sees such a login, so it takes effect
     /// at once, and is not rolled back with a release's files.
     static func isPlainLogin(_ object: any Versioned, _ tx: Transaction) -> Bool {
-        guard tx.level >= FeatureLevel.successors, let secret = object as? Secret, secret.spec?.isRegistryLogin == true
+        guard !tx.earlier.rollsOutRegistryLogins, let secret = object as? Secret, secret.spec?.isRegistryLogin == true
         else { return false }
         // A credential is prepared and retired by a rollout, and a set changes together.
         return secret.hook.isEmpty && secret.head.isEmpty && secret.rotationSpec.members.isEmpty
@@ -202,7 +202,7 @@ extension RolloutRules {
                 let lasting = lastingDeploys(of: old, tx.store)
                 deployed.merge(lasting) { $1 }
                 old.state = .superseded
-                old.storeFault("rollout \(rolloutID(tx.context)) took over", level: tx.level)
+                old.storeFault("rollout \(rolloutID(tx.context)) took over", earlier: tx.earlier)
                 unfreezeVersions(of: old, except: Set(lasting.values.joined().map(\.serviceID)), &tx)
                 abandonVersions(of: old, &tx)
             }

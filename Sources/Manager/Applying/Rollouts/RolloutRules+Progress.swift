@@ -22,17 +22,17 @@ extension RolloutRules {
                 addBatch(progress.reachesAll ? nil : progress.batch, to: &rollout, tx)
             }
             rollout.state = progress.state
-            rollout.storeFault(of: progress, level: tx.level)
+            rollout.storeFault(of: progress, earlier: tx.earlier)
         case .completed where isUnderWay && rollout.isAnnouncing: SigningKeyRules.beginSwitching(&rollout, &tx)
         case .completed where isUnderWay:
             completeRollout(&rollout, &tx)
-            if tx.level >= FeatureLevel.reports { recordEvidence(of: rollout, progress, &tx) }
+            recordEvidence(of: rollout, progress, &tx)
         case .rollingBack where isUnderWay:
             if let end = tx.store.rotationState.rollbackObstacle(rollout, at: tx.time) {
                 rollout.state = .paused
-                rollout.storeFault(of: progress, after: "no way back, since \(end); ", level: tx.level)
+                rollout.storeFault(of: progress, after: "no way back, since \(end); ", earlier: tx.earlier)
             } else {
-                rollout.storeFault(of: progress, level: tx.level)
+                rollout.storeFault(of: progress, earlier: tx.earlier)
                 reverseRollout(&rollout, &tx)
             }
         case .rolledBack where rollout.state == .rollingBack:
@@ -48,6 +48,7 @@ extension RolloutRules {
     /// Records with each secret whether all tasks accepted its new version, and when they had opened it. Reports need
     /// that long after the cluster has forgotten the rollout and the tasks.
     private static func recordEvidence(of rollout: Rollout, _ progress: RolloutProgress, _ tx: inout Transaction) {
+        if tx.earlier.lacksRotationEvidence { return }
         let isVerified = rollout.troubles.isEmpty && progress.unreachable.isEmpty
         for (index, step) in rollout.steps.enumerated() where step.secretID != .none && step.to != step.from {
             let opened = index < progress.opened.count ? progress.opened[index] : Timestamp.zero
@@ -67,7 +68,7 @@ extension RolloutRules {
         switch (command.action, rollout.state) {
         case (.pause, .preparing), (.pause, .running), (.pause, .monitoring):
             rollout.state = .paused
-            rollout.storeFault("paused by request", level: tx.level)
+            rollout.storeFault("paused by request", earlier: tx.earlier)
         case (.resume, .staged), (.resume, .paused):
             rollout.attempt = tx.index
             rollout.fault = nil
@@ -77,7 +78,7 @@ extension RolloutRules {
         case (.abort, let state) where state.isForward && rollout.isIrreversible:
             throw SigningKeyRules.noWayBack(from: rollout)
         case (.abort, let state) where state.isForward:
-            rollout.storeFault("aborted by request", level: tx.level)
+            rollout.storeFault("aborted by request", earlier: tx.earlier)
             reverseRollout(&rollout, &tx)
         case (.pause, let state) where state.isForward, (.resume, let state) where state.isForward: return outcome
         case (.abort, .rollingBack): return outcome
@@ -108,7 +109,7 @@ extension RolloutRules {
             tx.edit(step.source, revising: .nothing) { object, tx in
                 let after = max(end, object[version: step.to]?.hook?.retireAfter ?? .zero)
                 object[version: step.to]?.hook?.retireAfter = after
-                guard tx.level >= FeatureLevel.sets, step.to != step.from else { return }
+                guard !tx.earlier.lacksKeptCredentials, step.to != step.from else { return }
                 if rollout.state == .rollingBack { object[version: step.to]?.rolledBack = true }
                 if !rollout.batches.isEmpty { object.keepCredential(of: step.to, rollout.spec, tx.context) }
             }
@@ -142,13 +143,13 @@ extension RolloutRules {
         isOfSet: Bool = false, wasRefused: Bool = false, _ tx: Transaction
     ) {
         let hasHooks = object.versions.haveHooks
-        let isSigningKey = tx.level >= FeatureLevel.signingKeys && (object as? Secret)?.spec?.applicationKey == .signing
+        let isSigningKey = !tx.earlier.lacksSigningKeys && (object as? Secret)?.spec?.applicationKey == .signing
         var standing = object.standing ?? Standing()
         if number != object.completed {
             let overlap = spec?.overlapMilliseconds ?? 0
             standing.previous = object.completed
             standing.completed = number
-            if tx.level >= FeatureLevel.reports {
+            if !tx.earlier.lacksRotationEvidence {
                 standing.replaced = tx.time
                 standing.isVerified = false
                 standing.opened = .zero
@@ -160,7 +161,7 @@ extension RolloutRules {
                 if spec?.leaked == true { SigningKeyRules.exposeOthers(than: number, in: &object) }
             }
             if hasHooks { object[version: standing.previous]?.hook?.retireAfter = standing.overlapEnd }
-            if tx.level >= FeatureLevel.sets {
+            if !tx.earlier.lacksKeptCredentials {
                 if let index = object.versions.index(ofVersion: number), object.versions[index].rolledBack {
                     object.versions[index].rolledBack = false
                 }

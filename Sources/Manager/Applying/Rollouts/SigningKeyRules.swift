@@ -14,7 +14,7 @@ enum SigningKeyRules {
     static func beginChange(
         to targets: [SourceVersion], _ asked: RolloutSpec, followsLeak: Bool = false, _ tx: inout Transaction
     ) -> RolloutSpec {
-        guard tx.level >= FeatureLevel.signingKeys else { return asked }
+        if tx.earlier.lacksSigningKeys { return asked }
         let keys = targets.compactMap { target in
             tx.store.secrets[target.secretID].flatMap {
                 tx.store.signingKeys.contains($0.source) && $0.completed != target.version ? $0 : nil

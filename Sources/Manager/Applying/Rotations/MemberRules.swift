@@ -97,7 +97,7 @@ enum MemberRules {
     ///
     /// - Parameter deployed: the head's spec as the files have it.
     static func noteLeftMembers(of head: Secret, after deployed: SecretSpec, _ tx: inout Transaction) {
-        guard tx.level >= FeatureLevel.leftMembers, deployed.driver != nil, var status = head.rotation else { return }
+        guard !tx.earlier.lacksLeftMembers, deployed.driver != nil, var status = head.rotation else { return }
         let left = head.rotationSpec.members.pairs.map(\.key).filter { deployed.rotation?.members[$0] == nil }
         guard left != status.leftFields else { return }
         status.leftFields = left

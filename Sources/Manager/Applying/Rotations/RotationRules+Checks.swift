@@ -45,7 +45,7 @@ extension RotationRules {
         if secret.rotation?.hasRestoredRemark == true,
             [.unspecified, .refused, .gone].contains(check.outcome)
         {
-            secret.rotation?.storeRemark(nil, level: tx.level)
+            secret.rotation?.storeRemark(nil, earlier: tx.earlier)
         }
         let isQuiet =
             check.outcome == .unspecified && check.strangers.isEmpty && check.warning.isEmpty && check.asked == .zero

@@ -53,6 +53,6 @@ extension RotationStatus {
     /// Records when the status's times were computed. A record from the future stays until `resetTimes` has corrected
     /// those times.
     mutating func stamp(_ at: ApplyContext) {
-        if at.level >= FeatureLevel.slowFaults { recorded = max(recorded, at.time) }
+        if !at.earlier.lacksRotationStamps { recorded = max(recorded, at.time) }
     }
 }

@@ -37,7 +37,7 @@ extension RotationRules {
         status.turn = tx.index
         status.owed = min(secret.nextRotation ?? tx.time, tx.time)
         if status.asked == result.asked { status.asked = .zero }
-        if tx.level >= FeatureLevel.certificates {
+        if !tx.earlier.ignoresRests {
             let seconds = min(result.restSeconds, RotationState.longestRestSeconds)
             status.restsUntil = seconds == 0 ? .zero : tx.time.adding(milliseconds: seconds * 1000)
         }
@@ -46,9 +46,9 @@ extension RotationRules {
         let made: [StoredVersion]
         do throws(Failure) { made = try makeVersions(result, of: secret, tx) } catch {
             if result.error.isEmpty {
-                secret.rotation?.storeFault(Fault(text: error.message), level: tx.level)
+                secret.rotation?.storeFault(Fault(text: error.message), earlier: tx.earlier)
             } else {
-                secret.rotation?.storeFault(of: result, level: tx.level)
+                secret.rotation?.storeFault(of: result, earlier: tx.earlier)
             }
             secret.countFailure(isRefusal: result.refused, tx.context)
             tx.put(secret)
@@ -57,7 +57,7 @@ extension RotationRules {
         noteWorkingSeeds(of: secret, begun: max(result.turn, result.asked), &tx)
         secret.rotation?.next = result.next
         secret.rotation?.storeRemark(
-            result.warning.isEmpty ? nil : Fault(text: "", output: ProgramOutput(result.warning)), level: tx.level)
+            result.warning.isEmpty ? nil : Fault(text: "", output: ProgramOutput(result.warning)), earlier: tx.earlier)
         guard let number = storeVersions(made, of: secret, result, &tx) else {
             if repeatsRefused(made, of: secret, tx.store) {
                 postponeRotation(of: secret.id, &tx)
@@ -91,7 +91,7 @@ extension RotationRules {
         {
             let advice = "conclave secret rotate \(secret.name)"
             secret.rotation?.storeRemark(
-                "\(RotationState.restoredRemark); run: \(advice)", level: tx.store.level)
+                "\(RotationState.restoredRemark); run: \(advice)", earlier: tx.store.earlier)
             secret.lastCheck = nil
             tx.putSilently(secret)
         }
@@ -104,11 +104,13 @@ extension RotationRules {
             switch rollout.state {
             case .completed: finishRotation(of: step.secretID, &tx)
             // A first version has nothing to roll back to, and stays in use.
-            case .rolledBack where step.from == step.to && tx.level >= FeatureLevel.logins:
+            case .rolledBack where step.from == step.to && !tx.earlier.rollsBackFirstVersions:
                 finishRotation(of: step.secretID, &tx)
             case .rolledBack:
                 let remark = (rollout.fault ?? Fault()).prefixed("version \(step.to) was rolled back: ")
-                amendRotation(of: step.secretID, &tx) { [level = tx.level] in $0.storeRemark(remark, level: level) }
+                amendRotation(of: step.secretID, &tx) { [earlier = tx.earlier] in
+                    $0.storeRemark(remark, earlier: earlier)
+                }
                 postponeRotation(of: step.secretID, &tx)
             default: amendRotation(of: step.secretID, &tx) { $0.settleDebt() }
             }
@@ -134,7 +136,7 @@ extension RotationRules {
     static func noticeFailedPrepare(_ result: HookResult, in rollout: Rollout, _ tx: inout Transaction) {
         guard var secret = tx.store.secrets[result.secretID], secret.rotation?.rolloutID == rollout.id else { return }
         secret.rotation?.rolloutID = .none
-        secret.rotation?.storeFault(of: result, after: "prepare failed ", level: tx.level)
+        secret.rotation?.storeFault(of: result, after: "prepare failed ", earlier: tx.earlier)
         secret.countFailure(isRefusal: result.refused, tx.context)
         tx.putSilently(secret)
     }
@@ -206,7 +208,7 @@ extension Secret {
         guard var status = rotation else { return }
         status.failures = min(status.failures, .max - 1) + 1
         // From 30 s, an hour of failures has ten runs.
-        let unit: UInt64 = at.level >= FeatureLevel.outsideStores && driverTraits.readsStore ? 15_000 : 1000
+        let unit: UInt64 = !at.earlier.retriesStoresQuickly && driverTraits.readsStore ? 15_000 : 1000
         let grown: UInt64 = unit << UInt64(min(status.failures, 20))
         let pause = min(grown, Self.longestRetryMilliseconds, twelfthOfLifeMilliseconds ?? .max)
         status.retry = at.time.adding(milliseconds: isRefusal ? RotationStatus.refusalMilliseconds : pause)

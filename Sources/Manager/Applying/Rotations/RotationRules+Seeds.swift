@@ -73,7 +73,7 @@ extension RotationRules {
     /// Records the seeds' versions with which the programs of `user` have just succeeded. Those versions are never
     /// pruned: if wrong values are stored later, they may be the only copies of the real logins.
     static func noteWorkingSeeds(of user: Secret, begun: Index, _ tx: inout Transaction) {
-        guard tx.level >= FeatureLevel.provenSpecs else { return }
+        if tx.earlier.lacksWorkingSeeds { return }
         for name in user.rotationSpec.seedNames {
             // A seed that has changed since the run began was not tried by it.
             guard var seed = tx.store.secret(named: name), seed.id != user.id,

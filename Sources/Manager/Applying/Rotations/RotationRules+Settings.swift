@@ -15,7 +15,7 @@ extension RotationRules {
     static func settleRotation(of secret: inout Secret, after old: Secret?, _ change: VersionChange?, _ tx: Transaction)
         throws(Failure)
     {
-        guard tx.level >= FeatureLevel.drivers else { return }
+        if tx.earlier.lacksDrivers { return }
         let spec = secret.rotationSpec
         let isAsked = change?.rotate == true
         try checkOwnership(of: secret, after: old, isAsked: isAsked, tx)

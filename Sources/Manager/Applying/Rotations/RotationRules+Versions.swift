@@ -86,7 +86,7 @@ extension RotationRules {
             let advice = "conclave secret rotate --force \(head.name)"
             set[0].rotation?.storeRemark(
                 "its source still gives version \(same), which was rolled back; to try that again: \(advice)",
-                level: tx.level)
+                earlier: tx.earlier)
         }
         for secret in set { tx.putSilently(secret) }
         return isWanted ? same : nil

@@ -9,11 +9,11 @@ import Wire
 /// that nothing would use is refused too, as a likely mistake. These checks need only the spec; `RotationRules` and
 /// `MemberRules` check it against other secrets.
 package enum RotationSpecRules {
-    static func checkSpec(_ spec: SecretSpec, level: UInt32) throws(Failure) {
+    static func checkSpec(_ spec: SecretSpec, earlier: EarlierRules) throws(Failure) {
         let rotation = spec.rotation ?? RotationSpec()
         if let driver = spec.driver {
             try checkDriverName(driver.name)
-            guard level >= FeatureLevel.drivers else {
+            if earlier.lacksDrivers {
                 throw Failure(.notFound, "plugin \"\(driver.name)\" not found").because(.noSuchDriver)
             }
             guard spec.hook.isEmpty else {
@@ -23,7 +23,7 @@ package enum RotationSpecRules {
             }
             try checkOptions(driver.options)
         }
-        guard level >= FeatureLevel.drivers else { return }
+        if earlier.lacksDrivers { return }
         guard spec.driver != nil || rotation.members.isEmpty else {
             throw Failure(.invalid, "only a driver can give a set of values", try: "--driver")
         }

@@ -99,7 +99,7 @@ enum DataKeyRules {
     static func restrainDeploy(
         of spec: inout SecretSpec, _ change: inout VersionChange?, over held: Secret, _ store: ReplicatedStore
     ) {
-        guard store.level >= FeatureLevel.dataKeys else { return }
+        if store.earlier.lacksDataKeys { return }
         spec.labels.keepKeyMark(of: held)
         if held.isMarkedAsDataKey || spec.applicationKey == .data { change?.force = false }
     }

@@ -36,7 +36,7 @@ package enum ExposureRules {
             }
             tx.putSilently(secret)
         }
-        if tx.level >= FeatureLevel.consumers { GrantRules.revokeGrants(of: ids, &tx) }
+        if !tx.earlier.lacksGrants { GrantRules.revokeGrants(of: ids, &tx) }
         return Outcome { $0.revision = tx.index }
     }
 
@@ -88,25 +88,12 @@ package enum ExposureRules {
         tx.putSilently(exposure)
     }
 
-    /// Gives each former manager a time at which its access ended. Earlier levels did not record it, so all that is
-    /// known is that it was before this entry.
-    static func dateFormerManagers(_ tx: inout Transaction) {
-        let end = AccountRules.endOfAccess(tx)
-        for var exposure in tx.store.exposures(of: .none) {
-            exposure.managerUntil = end
-            tx.putSilently(exposure)
-        }
-        for node in tx.store.nodes.values where node.wasManager && node.role != .manager {
-            recordFormerManager(node, until: end, &tx)
-        }
-    }
-
     /// Updates the record for a node that is being removed. A manager is remembered for good. Nodes come and go for
     /// years, so once the record is over its limit, the node's rows for single secrets are dropped.
     static func recordRemoval(of node: Node, _ tx: inout Transaction) {
         let isUnrecordedManager = node.wasManager && tx.store.exposures[CompositeKey(.none, node.id)] == nil
         if node.role == .manager || isUnrecordedManager {
-            recordFormerManager(node, until: tx.level >= FeatureLevel.users ? tx.time : .zero, &tx)
+            recordFormerManager(node, until: tx.earlier.lacksManagerEnds ? .zero : tx.time, &tx)
         }
         guard tx.store.exposures.count > StoreLimits.exposures else { return }
         for (id, _) in tx.store.secrets {

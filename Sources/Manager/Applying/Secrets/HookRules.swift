@@ -133,10 +133,10 @@ enum HookRules {
         // An expired lease is gone, whether or not its source can be notified.
         let isDone = result.error.isEmpty || version.isEndedLease(at: tx.time)
         status.state = status.state == .preparing ? (isDone ? .prepared : .doubtful) : (isDone ? .retired : .retiring)
-        status.storeFault(of: result, level: tx.level)
+        status.storeFault(of: result, earlier: tx.earlier)
         status.error = result.error.prefix(bytes: StoreLimits.noteBytes)
         secret[version: result.version]?.hook = status
-        if tx.level >= FeatureLevel.reports, status.state == .retired, result.version == secret.standing?.previous {
+        if !tx.earlier.lacksRotationEvidence, status.state == .retired, result.version == secret.standing?.previous {
             secret.standing?.retired = tx.time
         }
         VersionRules.pruneVersions(&secret, tx.store)
@@ -145,7 +145,7 @@ enum HookRules {
         guard var rollout = tx.store.activeRollout(of: secret), rollout.state == .preparing else { return outcome }
         if status.state == .doubtful, rollout.steps[secret.source]?.to == result.version {
             RotationRules.noticeFailedPrepare(result, in: rollout, &tx)
-            rollout.storeFault(of: result, after: "the prepare hook of \(secret.name) failed ", level: tx.level)
+            rollout.storeFault(of: result, after: "the prepare hook of \(secret.name) failed ", earlier: tx.earlier)
             RolloutRules.reverseRollout(&rollout, &tx)
         } else {
             RolloutRules.startRollout(&rollout, &tx)

@@ -38,7 +38,7 @@ enum SecretRules {
         tx.put(secret, spec: true)
         NotificationRules.noticeReceiver(secret, &tx)
         if mayRotate { MemberRules.arrangeMembers(of: secret, after: nil, &tx) }
-        if secret.hasPrograms, tx.level >= FeatureLevel.logins, !tx.context.awaitsValues {
+        if secret.hasPrograms, !tx.earlier.lacksBoundServices, !tx.context.awaitsValues {
             RotationRules.bindServices(of: secret.id, after: nil, &tx)
         }
         var outcome = tx.success(secret.id)
@@ -53,10 +53,10 @@ enum SecretRules {
     /// Applies an update. The same command also carries the requests to retire or check credentials, and to try a
     /// registry login.
     static func updateSecret(_ command: UpdateSecret, _ tx: inout Transaction) throws(Failure) -> Outcome {
-        if command.change?.retire == true, tx.level >= FeatureLevel.sets {
+        if command.change?.retire == true, !tx.earlier.ignoresRetireRequests {
             return try HookRules.retireCredentials(of: command.id, &tx)
         }
-        if tx.level >= FeatureLevel.logins {
+        if !tx.earlier.ignoresCredentialRequests {
             if command.change?.retiresOld == true { return try HookRules.retireOldCredentials(of: command.id, &tx) }
             if command.change?.checks == true { return try RotationRules.askForCheck(of: command.id, &tx) }
         }
@@ -94,14 +94,14 @@ enum SecretRules {
             throw Failure(.invalid, "the request changes nothing in secret \(secret.name)")
         }
         // No run may have been recorded yet, as after an upgrade.
-        if tx.level >= FeatureLevel.provenSpecs, secret.workingSeedVersion == 0,
+        if !tx.earlier.lacksWorkingSeeds, secret.workingSeedVersion == 0,
             !tx.store.indexes.secrets.bySeed.isEmpty,
             !tx.sealed.isEmpty, !tx.store.seededSecrets(of: secret).isEmpty
         {
             secret.workingSeedVersion = secret.completed
         }
         // The value that a stack has generated is the one that its server knows.
-        if tx.level >= FeatureLevel.order, secret.workingSeedVersion == 0, secret.spec?.isGeneratedOnce == true {
+        if !tx.earlier.lacksWorkingSeeds, secret.workingSeedVersion == 0, secret.spec?.isGeneratedOnce == true {
             secret.workingSeedVersion = secret.completed
         }
         let content: VersionContent? = tx.sealed.isEmpty ? nil : .envelope(tx.sealed)
@@ -147,7 +147,7 @@ enum SecretRules {
         _ secret: inout Secret, after before: Secret, by command: UpdateSecret, _ tx: inout Transaction
     ) throws(Failure) {
         try RotationRules.settleRotation(of: &secret, after: before, command.change, tx)
-        let isAlone = tx.level >= FeatureLevel.logins && !tx.context.awaitsValues && command.spec != nil
+        let isAlone = !tx.earlier.lacksBoundServices && !tx.context.awaitsValues && command.spec != nil
         if isAlone { try MemberRules.checkUserName(of: secret, after: before, command.change, tx.store) }
         if command.spec != nil { DriverAuthorRules.noteAuthor(of: &secret, after: before, tx) }
         // Logs from before versions have entries that repeat a spec, and made a revision by that.
@@ -178,7 +178,7 @@ enum SecretRules {
         let set = tx.store.members(of: secret) + [secret]
         for each in set {
             try checkUnused(each, tx)
-            if tx.level >= FeatureLevel.drivers { try RotationRules.checkIsNoSeed(each, tx.store) }
+            if !tx.earlier.lacksDrivers { try RotationRules.checkIsNoSeed(each, tx.store) }
         }
         return set
     }
@@ -256,7 +256,7 @@ extension SecretRules {
         try Names.checkName(spec.name)
         try Names.checkLabels(labels: spec.labels)
         try TemplateRules.checkDriver(of: spec, at)
-        try RotationSpecRules.checkSpec(spec, level: at.level)
+        try RotationSpecRules.checkSpec(spec, earlier: at.earlier)
         guard spec.keep <= StoreLimits.maxVersionsKept else {
             throw Failure(.invalid, "at most \(StoreLimits.maxVersionsKept) versions of a secret can be kept")
         }

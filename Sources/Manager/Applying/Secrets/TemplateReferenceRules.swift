@@ -12,7 +12,7 @@ enum TemplateReferenceRules {
     /// Records in the spec which environment variables are templates, and which files they name. If the program has
     /// changed, it also checks all the service's templates.
     static func resolveTemplates(of spec: inout ServiceSpec, _ tx: Transaction) throws(Failure) {
-        guard tx.level >= FeatureLevel.consumers else { return }
+        if tx.earlier.lacksTemplates { return }
         let variables = try variableTemplates(of: spec)
         let names = ReferenceNames(spec.task.files)
         let taken = Set(spec.task?.program?.hiddenVariables ?? [])
@@ -89,7 +89,7 @@ enum TemplateReferenceRules {
                     throw Failure(
                         .invalid, "\(subject) names the \(kind) \(name.quoted), which \(owner) does not have",
                         why: targets.isEmpty ? "it has no \(kind)s" : "the targets of its \(kind)s are: \(targets)",
-                        try: names.find(name, kind: kind) != nil && store.level >= FeatureLevel.signingKeys
+                        try: names.find(name, kind: kind) != nil && !store.earlier.lacksSigningKeys
                             ? "only a signing key has that name; to mark one: conclave secret update --key signing NAME"
                             : "give it that \(kind), or correct the name in the template")
                 }

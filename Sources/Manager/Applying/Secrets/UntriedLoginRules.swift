@@ -10,7 +10,7 @@ enum UntriedLoginRules {
     /// Stores an untried login, accepts it or gives it up, as `VersionChange.trial` says; `nil`: the command is an
     /// ordinary update.
     static func advanceTrial(_ command: UpdateSecret, _ tx: inout Transaction) throws(Failure) -> Outcome? {
-        guard tx.level >= FeatureLevel.untriedLogins, let change = command.change, change.trial != .unspecified,
+        guard !tx.earlier.lacksUntriedLogins, let change = command.change, change.trial != .unspecified,
             let secret = tx.store.secrets[command.id]
         else { return nil }
         var outcome = tx.success(secret.id)

@@ -86,16 +86,20 @@ extension VersionRules {
             version.sealed = sealed.copied()
             let envelope = try? ValueEnvelope.decode(version.sealed)
             version.expires = envelope?.certificateEnd ?? .zero
-            if at.level >= FeatureLevel.problems { version.certificateWarning = envelope?.certificateWarning ?? .zero }
+            if !at.earlier.lacksCertificateWarnings {
+                version.certificateWarning = envelope?.certificateWarning ?? .zero
+            }
             version.publicKey = envelope?.publicKey.copied() ?? Bytes()
             version.template = envelope?.template
             digest = envelope?.digest
         case .data(let data, let template):
             version.template = template
             version.data = data.copied()
-            let end = at.level >= FeatureLevel.sets ? CertificateEnd.find(in: data) : CertificateEnd.findFirst(in: data)
+            let end =
+                at.earlier.usesFirstCertificateReader
+                ? CertificateEnd.findFirst(in: data) : CertificateEnd.find(in: data)
             version.expires = Timestamp(rawValue: UInt64(clamping: end ?? 0))
-            if at.level >= FeatureLevel.problems, end != nil {
+            if !at.earlier.lacksCertificateWarnings, end != nil {
                 version.certificateWarning = Timestamp(
                     rawValue: UInt64(clamping: CertificateEnd.findWarning(in: data) ?? 0))
             }
@@ -126,7 +130,7 @@ extension VersionRules {
         if let change, change.rollback {
             update.target.version = try RolloutRules.rollbackTarget(of: object, change.version, tx.store)
             var along: [SourceVersion] = []
-            if tx.level >= FeatureLevel.sets {
+            if !tx.earlier.lacksSetRollbacks {
                 along = try RolloutRules.rollbackTargets(change.along, beside: object.source, tx.store)
             }
             update.along = Array(try RotationRules.completingSets([update.target] + along, tx).dropFirst())

@@ -10,7 +10,7 @@ extension Service {
     ///
     /// - Parameter keepsPrevious: the replaced spec has failed, and is not kept as a rollback target.
     mutating func replaceSpec(by new: ServiceSpec, keepsPrevious: Bool = false, _ at: ApplyContext) {
-        if isBeingUpdated, !at.isOfFirstLevel, new.task == spec?.task {
+        if isBeingUpdated, !at.earlier.losesRollbackTargetWhenScaled, new.task == spec?.task {
             // Scaled during an update: a rollback still returns to the task spec from before the update.
             previousSpec?.replicated = new.replicated
             spec = new

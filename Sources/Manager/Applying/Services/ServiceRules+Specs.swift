@@ -11,22 +11,22 @@ extension ServiceRules {
     static func checkAndNormaliseSpec(_ spec: inout ServiceSpec, _ tx: Transaction) throws(Failure) {
         spec.task?.program?.variableTemplates = []
         try Names.checkLabels(labels: spec.labels)
-        if !tx.context.isOfFirstLevel { try ServiceSpecRules.checkSize(of: spec) }
-        try GrantSpecRules.checkGrant(spec, level: tx.level)
+        if !tx.earlier.lacksSpecSizeLimit { try ServiceSpecRules.checkSize(of: spec) }
+        try GrantSpecRules.checkGrant(spec, earlier: tx.earlier)
         try ServiceSpecRules.checkServiceSpec(spec)
         guard var task = spec.task, var program = task.program else {
             throw Failure(.invalid, "TaskSpec: missing runtime")
         }
-        try TaskSpecRules.checkTaskSpec(task, level: tx.level)
-        guard tx.level < FeatureLevel.migrations || !task.isAttached || spec.job?.isOneOff == true else {
+        try TaskSpecRules.checkTaskSpec(task, earlier: tx.earlier)
+        guard tx.earlier.allowsAnyAttachment || !task.isAttached || spec.job?.isOneOff == true else {
             throw Failure(.invalid, "only a one-off job can wait for a client's streams")
         }
         // A log may hold such a spec. Earlier releases refused it after the checks above, and the error's code is part
         // of the state hash.
-        guard spec.task.nodeLevel <= tx.level else {
-            throw Failure(.invalid, "variables, and verify beside a restart, need level \(FeatureLevel.consumers)")
+        if tx.earlier.refusesVariables(of: spec.task) {
+            throw Failure(.invalid, "variables, and verify beside a restart, need level 9")
         }
-        _ = try Placeholders(tryOut: spec, level: tx.level).filled(program)
+        _ = try Placeholders(tryOut: spec, earlier: tx.earlier).filled(program)
         let oldNames = tx.store.service(named: spec.name)?.spec?.writtenNames ?? []
         try Names.checkUnreserved(spec.writtenNames, beside: oldNames, of: spec.name, tx.context)
         let isContainer = task.container != nil
@@ -100,7 +100,7 @@ extension ServiceRules {
                         ? "" : "its credential is not prepared",
                     try: "conclave \(kind) history \(name)")
             }
-            if tx.context.isOfFirstLevel { continue }
+            if tx.earlier.allowsRetiredAndDoubleReferences { continue }
             // A task is given each secret and config once.
             if reference.pin == 0, let object = tx.store.versioned(reference.source),
                 !tx.context.awaitsValues || !object.hook.isEmpty,

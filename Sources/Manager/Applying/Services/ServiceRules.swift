@@ -27,14 +27,14 @@ enum ServiceRules {
         service.spec = spec
         if spec.kind == .grant { service.updateStatus = UpdateStatus(beginningAt: tx.context) }
         service.userOrdinal = try OrdinalRules.freeOrdinal(tx)
-        if tx.level >= FeatureLevel.volumes, spec.kind != .grant {
+        if !tx.earlier.lacksFirstLevel, spec.kind != .grant {
             service.firstLevel = tx.level
             service.isUnproven = spec.kind == .service
         }
         JobRules.updateJobStatus(of: &service, tx)
         try FootprintRules.checkFootprint(of: service, tx)
         ConnectionRules.putConnected(try ConnectionRules.connecting(service, tx), &tx)
-        if tx.level >= FeatureLevel.returns { tx.setNextOrdinal(service.userOrdinal + 1) }
+        if !tx.earlier.reusesOrdinals { tx.setNextOrdinal(service.userOrdinal + 1) }
         return tx.success(service.id)
     }
 
@@ -65,10 +65,10 @@ enum ServiceRules {
         if service.kind == .grant { return try GrantRules.updateGrant(service, to: spec, &tx) }
         switch service.updateStatus?.state {
         case _ where spec != service.spec:
-            let isHalfway = tx.level >= FeatureLevel.pausedUpdates && isPausedHalfway(service, tx.store)
+            let isHalfway = !tx.earlier.resumesPausedUpdates && isPausedHalfway(service, tx.store)
             // Scaling down removes the failed tasks first, so a resumed update would stop a sound one.
             let staysPaused = isHalfway && service.isOnlyScaledDown(by: spec)
-            if tx.level >= FeatureLevel.provenSpecs, service.kind == .service, spec.kind == .service {
+            if !tx.earlier.lacksProvenSpecs, service.kind == .service, spec.kind == .service {
                 service.replaceSpec(
                     by: spec, hasSoundTask: hasUnfailingTask(of: service, tx.store), isHalfway: isHalfway, tx.context)
             } else {
@@ -89,7 +89,7 @@ enum ServiceRules {
         // Sending the same spec again retries a paused update.
         case .paused, .rollbackPaused: service.updateStatus = nil
         // The answer to a request for the current spec does not report an earlier rollback.
-        case .rollbackCompleted where !tx.context.isOfFirstLevel: service.updateStatus?.state = .completed
+        case .rollbackCompleted where !tx.earlier.keepsRollbackState: service.updateStatus?.state = .completed
         default:
             var outcome = tx.success(service.id)
             outcome.revision = service.meta?.revision ?? .zero
@@ -165,7 +165,7 @@ enum ServiceRules {
     /// Removes a service. Its tasks are asked to stop, and forgotten once they have: see `changeTasks`.
     static func removeService(_ command: RemoveService, _ tx: inout Transaction) throws(Failure) -> Outcome {
         guard let service = tx.store.services[command.id] else { throw SecretRules.notFound("service", command.id) }
-        if tx.level >= FeatureLevel.places { HomeRules.leaveHomes(of: service, &tx) }
+        HomeRules.leaveHomes(of: service, &tx)
         // Its tasks get no new values from now on, and may not know their stack when they end.
         for task in tx.store.tasks(of: service.id) where !task.hasEnded { tx.recordPastUses(of: task) }
         IdentityTokenRules.releaseTokens(of: service, &tx)

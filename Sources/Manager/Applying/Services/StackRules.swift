@@ -50,7 +50,7 @@ enum StackRules {
         }
         guard deployment.pieces.count == command.pieces else {
             // The pieces would only take up room that other deployments need.
-            if !tx.context.isOfFirstLevel { tx.removeDeployment(command.deployment) }
+            if !tx.earlier.keepsIncompleteDeployments { tx.removeDeployment(command.deployment) }
             throw Failure(
                 .conflict, "the deployment of stack \(command.stack) is incomplete",
                 why: "\(deployment.pieces.count) of \(command.pieces) pieces arrived", try: "deploy the stack again")
@@ -77,7 +77,7 @@ enum StackRules {
     ) throws(Failure) -> (rollout: RolloutID, isUnchanged: Bool) {
         let before = tx.store
         tx.context.defersCrossChecks = true
-        tx.context.awaitsValues = tx.level >= FeatureLevel.order && !command.set
+        tx.context.awaitsValues = !tx.earlier.lacksHolds && !command.set
         var named: Set<ServiceID> = []
         var targets: [SourceVersion] = []
         // The stage that only deploys the drivers has no services, and leaves a stopped stack as it is.
@@ -141,13 +141,13 @@ enum StackRules {
             guard case .secret(let staged) = piece.content, let secret = tx.store.secrets[staged.id] else { continue }
             try MemberRules.checkUserName(of: secret, after: before.secrets[staged.id], staged.change, tx.store)
         }
-        if tx.level >= FeatureLevel.provenSpecs, !command.set {
+        if !tx.earlier.lacksDeployRecords, !command.set {
             StackRollbackRules.noteChangedDrivers(among: secretIDs, of: command.stack, after: before, &tx)
-            if tx.level >= FeatureLevel.driverRollbacks {
+            if !tx.earlier.lacksDriverRollbacks {
                 StackRollbackRules.noteChangedSettings(among: secretIDs, of: command.stack, after: before, &tx)
             }
             StackRollbackRules.recordDeploy(
-                of: command.stack, named.sorted(), targets, pruned: tx.level >= FeatureLevel.migrations ? pruned : [],
+                of: command.stack, named.sorted(), targets, pruned: tx.earlier.forgetsPrunedServices ? [] : pruned,
                 after: before, &tx)
         }
         if !command.set {
@@ -165,9 +165,8 @@ enum StackRules {
     }
 
     private static func isExpired(_ deployment: Deployment, _ at: ApplyContext) -> Bool {
-        // Level 1 kept a deployment that began in the future.
-        let isKeptByFirstLevel = at.isOfFirstLevel && deployment.begun > at.time
-        return deployment.isExpired(at: at.time) && !isKeptByFirstLevel
+        if at.earlier.keepsFutureDeployments, deployment.begun > at.time { return false }
+        return deployment.isExpired(at: at.time)
     }
 
     static func dropExpiredDeployments(_ tx: inout Transaction) {
@@ -203,7 +202,7 @@ extension StackRules {
             throw changedMeanwhileFailure("secret", spec.name)
         }
         if !publish.set { MemberRules.noteLeftMembers(of: held, after: spec, &tx) }
-        spec.keepSettings(of: held, level: tx.level)
+        spec.keepSettings(of: held, earlier: tx.earlier)
         spec.labels.followStack(of: held.meta, tx.context)
         var command = UpdateSecret {
             $0.id = held.id
@@ -239,7 +238,7 @@ extension StackRules {
             try checkOwner(held.spec?.labels, publish.stack, "config", spec.name)
             command.spec = held.spec
             command.spec?.labels = spec.labels
-            if tx.level >= FeatureLevel.consumers { command.spec?.templating = spec.templating }
+            if !tx.earlier.lacksTemplates { command.spec?.templating = spec.templating }
         }
         let current = held[version: tx.store.currentVersion(of: held)]
         let changesKind = (current?.template == nil) != (command.spec?.templating == nil)
@@ -264,7 +263,7 @@ extension StackRules {
         try checkOwner(held.spec?.labels, stack, "service", spec.name)
         var command = UpdateService()
         command.id = held.id
-        spec.task?.keepOneOffRequests(of: held.spec?.task, level: tx.level)
+        spec.task?.keepOneOffRequests(of: held.spec?.task, earlier: tx.earlier)
         command.spec = spec
         _ = try ServiceRules.updateService(command, &tx)
         return held.id
@@ -277,9 +276,9 @@ extension StackRules {
     private static func pruneServices(
         _ command: PublishStack, keeping named: Set<ServiceID>, _ tx: inout Transaction
     ) throws(Failure) -> [Service] {
-        let spared = Set(tx.level >= FeatureLevel.composeKeys ? command.spared.map(\.folded) : [])
+        let spared = Set(tx.earlier.prunesSparedServices ? [] : command.spared.map(\.folded))
         let surplus = tx.store.services.map(\.value).filter { service in
-            let isOneOff = tx.level >= FeatureLevel.migrations && service.spec?.job?.isOneOff == true
+            let isOneOff = !tx.earlier.prunesOneOffJobs && service.spec?.job?.isOneOff == true
             return service.spec?.labels[StackLabel.namespace] == command.stack && !named.contains(service.id)
                 && !spared.contains(service.name.folded) && !isOneOff
         }
@@ -305,11 +304,11 @@ extension StackRules {
 
 extension SecretSpec {
     /// A deployed secret keeps its existing name, including its case, and the settings that a stack file lacks.
-    mutating func keepSettings(of held: Secret, level: UInt32) {
+    mutating func keepSettings(of held: Secret, earlier: EarlierRules) {
         name = held.name
         keep = held.keep
         hook = held.hook
-        keepRotation(of: held, level: level)
+        keepRotation(of: held, earlier: earlier)
     }
 }
 

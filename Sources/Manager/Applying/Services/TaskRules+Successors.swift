@@ -9,10 +9,10 @@ import Wire
 extension TaskRules {
     /// Entitles a node to the login with which it proves a task's successor.
     static func assignSuccessor(of task: inout StoredTask, to node: NodeID, _ tx: inout Transaction) {
-        guard tx.store.level >= FeatureLevel.successors, task.isPlaced, tx.store.nodes[node] != nil else { return }
+        guard !tx.store.earlier.lacksSuccessorProofs, task.isPlaced, tx.store.nodes[node] != nil else { return }
         // A task's own node is asked from the start, and its answer holds unless another node's has replaced it.
         let wasAsked = node == task.nodeID && task.successorNode == .none
-        if tx.store.level >= FeatureLevel.provenNodes, !wasAsked { task.successorAsked = tx.index }
+        if !tx.store.earlier.lacksSuccessorRequests, !wasAsked { task.successorAsked = tx.index }
         task.successorNode = node
         var entitled = StoredTask {
             $0.nodeID = node

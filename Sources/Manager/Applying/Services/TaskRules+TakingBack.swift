@@ -11,6 +11,7 @@ import Wire
 extension TaskRules {
     /// Makes orphaned tasks count again, in place of successors that have found no node.
     static func takeBackTasks(_ kept: [TaskID], from node: Node, _ tx: inout Transaction) {
+        if tx.earlier.takesNoTasksBack { return }
         let orphans = Set(kept).sorted().compactMap { tx.store.tasks[$0] }.filter {
             tx.store.isStillWanted($0, on: node)
         }
@@ -29,7 +30,7 @@ extension TaskRules {
                     $0.state = .assigned
                     $0.since = tx.time
                     $0.reason = .takenBack
-                    if tx.level < FeatureLevel.problems { $0.recordedReason = .unspecified }
+                    if tx.earlier.storesFaultsAsText { $0.recordedReason = .unspecified }
                 }
                 tx.put(task)
                 ExposureRules.recordExposures(of: task, &tx)

@@ -15,15 +15,15 @@ enum TaskRules {
         for change in command.changes {
             if let task = change.create { createTask(task, change.id, &tx) }
             guard var task = tx.store.tasks[change.id] else { continue }
-            if tx.level >= FeatureLevel.maskedOutput {
+            if !tx.earlier.lacksLoggedValues {
                 LoggedValueRules.recordLoggedValues(change.logged, of: task, &tx)
             }
             let before = task
             assignTask(&task, change.nodeID, &tx)
-            if tx.level >= FeatureLevel.gateway, task.desired <= .running, change.desired > .running {
+            if !tx.earlier.lacksDraining, task.desired <= .running, change.desired > .running {
                 task.drainMilliseconds = change.drainMilliseconds
             }
-            if tx.level >= FeatureLevel.handovers, let handover = change.handover {
+            if !tx.earlier.lacksHandovers, let handover = change.handover {
                 task.handover = handover.stage == .unspecified ? nil : handover
             }
             if task.desired < change.desired { task.desired = change.desired }
@@ -36,7 +36,7 @@ enum TaskRules {
             if isNewlyAssigned || confirmsHomes {
                 HomeRules.recordHomes(of: task, isConfirmed: change.recordsHomes, &tx)
             }
-            if isNewlyAssigned, tx.level >= FeatureLevel.keptData {
+            if isNewlyAssigned, !tx.earlier.lacksKeptData {
                 KeptDataRules.recordShares(of: task, &tx)
             }
             if task.hasEnded, !before.hasEnded { HomeRules.settleHomes(of: task, &tx) }
@@ -65,7 +65,7 @@ enum TaskRules {
             !service.isStopped
         else { return }
         guard (task.slot > 0) != (task.boundNode != .none) else { return }
-        guard tx.level < FeatureLevel.networks || task.jobIteration == service.jobStatus?.iteration ?? 0 else { return }
+        guard tx.earlier.lacksJobs || task.jobIteration == service.jobStatus?.iteration ?? 0 else { return }
         if task.spec == nil {
             // The common case keeps a copy of the spec out of the log; the service's spec must still be the planned
             // one.
@@ -103,7 +103,7 @@ enum TaskRules {
         guard node != .none, task.nodeID == .none, task.isAlive, tx.store.nodes[node] != nil else { return }
         guard task.boundNode == .none || task.boundNode == node, GrantRules.isWithinGrant(task, on: node, tx.store)
         else { return }
-        guard tx.level < FeatureLevel.networks || ConnectionRules.connectTask(&task, on: node, &tx) else { return }
+        guard tx.earlier.lacksNetworks || ConnectionRules.connectTask(&task, on: node, &tx) else { return }
         task.nodeID = node
         ConnectionRules.recordPinnedNames(of: &task, tx)
         VersionRules.freezeVersions(of: &task, tx.store)
@@ -132,7 +132,7 @@ enum TaskRules {
             guard status.message != task.status?.message || status.error != task.status?.error else { return }
         } else if status.state == .shutdown, status.error.isEmpty {
             // The reason for stopping the task is kept after it has stopped.
-            status.storeFault(of: task.status ?? TaskStatus(), level: tx.level)
+            status.storeFault(of: task.status ?? TaskStatus(), earlier: tx.earlier)
         }
         task.status = status
         // An ended task is not started again: its successor is a separate task.
@@ -163,7 +163,7 @@ enum TaskRules {
             service.swapSpecs()
             JobRules.updateJobStatus(of: &service, isRollback: true, tx)
             // The spec that has just failed is not kept as a rollback target.
-            if !tx.context.isOfFirstLevel {
+            if !tx.earlier.keepsFailedSpecs {
                 service.previousSpec = nil
                 service.previousImageDigest = ""
                 service.previousIsUnproven = false

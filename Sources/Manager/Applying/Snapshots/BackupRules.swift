@@ -38,7 +38,7 @@ enum BackupRules {
             record.rehearsedIndex = command.index
         case .failed:
             record.failed = tx.time
-            if tx.level >= FeatureLevel.slowFaults { record.failingSince = record.failingSince.unlessZero ?? tx.time }
+            if !tx.earlier.lacksBackupFailureStart { record.failingSince = record.failingSince.unlessZero ?? tx.time }
             record.failure = command.reason.prefix(bytes: Limits.sentenceBytes)
         default: throw Failure(.invalid, "the backup record is of an unknown kind")
         }

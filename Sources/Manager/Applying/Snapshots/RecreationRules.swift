@@ -84,7 +84,7 @@ enum RecreationRules {
             if old.status?.mayHoldLease == true { row.status = .unheard(since: time) }
             row.networkNumber = old.networkNumber
         }
-        if row.networkNumber == 0, tx.store.level >= FeatureLevel.networks {
+        if row.networkNumber == 0, !tx.store.earlier.lacksNodeNumbers {
             row.networkNumber = ConnectionRules.freeNetworkNumber(for: row.id, tx.store)
         }
         tx.put(row, spec: true)

@@ -14,7 +14,7 @@ import Wire
 enum HomeRules {
     /// Makes the task's node the home of its own volumes.
     static func recordHomes(of task: StoredTask, isConfirmed: Bool, _ tx: inout Transaction) {
-        guard tx.level >= FeatureLevel.volumes, task.spec?.program?.mounts.isEmpty == false,
+        guard !tx.earlier.lacksHomes, task.spec?.program?.mounts.isEmpty == false,
             let service = tx.store.services[task.serviceID], let node = tx.store.nodes[task.nodeID]
         else { return }
         for volume in tx.store.dataPlaces.data(of: task, service).ownPlaces {
@@ -35,7 +35,7 @@ enum HomeRules {
             home.place = DataPlaces.homeNode(of: task, service, on: node)
             // A task that does not wait for its data takes whatever it finds.
             if !isConfirmed, service.volumePolicy(for: volume) != .wait { home.identity = 0 }
-            if isConfirmed, tx.level >= FeatureLevel.keptData, task.meta?.specRevision ?? .zero < home.doubtedAt {
+            if isConfirmed, !tx.earlier.lacksAwaitedNodes, task.meta?.specRevision ?? .zero < home.doubtedAt {
                 home.hasOutlastedRestore = true
             }
             if isConfirmed { confirm(home, &tx) } else { tx.putSilently(home) }
@@ -45,7 +45,7 @@ enum HomeRules {
     /// Begins a claim on a new node, and remembers the former one in case it is withdrawn. The identity of the data
     /// outlives such a withdrawal, and its node's removal and return.
     private static func claim(_ home: inout VolumeHome, for task: StoredTask, on node: Node, _ tx: Transaction) {
-        let keepsIdentity = tx.level >= FeatureLevel.keptData
+        let keepsIdentity = !tx.earlier.losesClaimedIdentities
         if home.claimedBy == .none {
             home.before = home.place
             if keepsIdentity { home.before?.identity = home.identity }
@@ -58,7 +58,7 @@ enum HomeRules {
 
     /// Confirms or withdraws the claims of a task that has ended.
     static func settleHomes(of task: StoredTask, _ tx: inout Transaction) {
-        guard tx.level >= FeatureLevel.volumes, task.spec?.program?.mounts.isEmpty == false,
+        guard !tx.earlier.lacksHomes, task.spec?.program?.mounts.isEmpty == false,
             let service = tx.store.services[task.serviceID], let status = task.status
         else { return }
         let neverRan = [.rejected, .failed].contains(status.state) && status.exitCode == nil && status.started == .zero
@@ -72,7 +72,7 @@ enum HomeRules {
                 home.place = before
                 home.before = nil
                 home.claimedBy = .none
-                if tx.level >= FeatureLevel.keptData { home.identity = before.identity }
+                if !tx.earlier.losesClaimedIdentities { home.identity = before.identity }
                 home.place?.identity = 0
                 tx.putSilently(home)
             } else {
@@ -97,7 +97,7 @@ enum HomeRules {
         home.before = nil
         home.claimedBy = .none
         home.awaitsIdentity = false
-        if tx.store.level >= FeatureLevel.places {
+        if !tx.store.earlier.lacksPlaceFacts {
             home.isLeft = false
             home.doubtedAt = .zero
             if home.identity == 0 { home.identity = tx.store.node(at: home)?.facts(of: home.volume)?.identity ?? 0 }
@@ -109,6 +109,7 @@ enum HomeRules {
     /// Marks the homes of a service that is being removed. A later service of the same name returns to them, but may
     /// well be meant to start afresh there, so the data's identity is forgotten.
     static func leaveHomes(of service: Service, _ tx: inout Transaction) {
+        if tx.earlier.lacksLeftHomes { return }
         for place in tx.store.dataPlaces.slotData(of: service).flatMap(\.ownPlaces) {
             guard var home = tx.store.volumeHomes[CompositeKey(place, service.name)] else { continue }
             home.isLeft = true
@@ -131,11 +132,12 @@ enum HomeRules {
 
     /// Notes the identity of the data that tasks have begun to use on a node, or that a person has confirmed there.
     static func noticePlaces(of node: Node, after before: Node, _ tx: inout Transaction) {
+        if tx.earlier.lacksPlaceFacts { return }
         let rows = node.description?.places?.rows ?? []
-        if tx.store.level >= FeatureLevel.keptData, rows.isEmpty { keepClaimedIdentities(on: before, &tx) }
+        if !tx.store.earlier.losesClaimedIdentities, rows.isEmpty { keepClaimedIdentities(on: before, &tx) }
         let isAnswer = before.askedAt != node.askedAt
         // While the node owes an answer, its rows may be older than what a person has done there.
-        let owesAnswer = tx.store.level >= FeatureLevel.keptData && node.askedAt != .zero
+        let owesAnswer = !tx.store.earlier.lacksAwaitedNodes && node.askedAt != .zero
         guard !owesAnswer, isAnswer || rows != before.description?.places?.rows else { return }
         for facts in rows where facts.identity != 0 {
             for var home in tx.store.volumeHomes.rows(under: facts.name) where home.place?.nodeID == node.id {
@@ -167,6 +169,7 @@ enum HomeRules {
 
     /// Keeps a node's last report while it gives none, and notes the volumes that have gone from it or come back.
     static func noticeVolumes(of node: inout Node, after before: Node, _ tx: inout Transaction) {
+        if tx.earlier.lacksHomes { return }
         node.earlierVolumes = node.description?.volumes == nil ? before.volumes : nil
         guard let report = node.volumes, report != before.volumes else { return }
         let present = Set(report.local)

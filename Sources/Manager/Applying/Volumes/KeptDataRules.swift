@@ -21,16 +21,6 @@ enum KeptDataRules {
         for task in tx.store.tasks(on: node.id) where task.isPlaced { recordShares(of: task, &tx) }
     }
 
-    /// Copies what the nodes have reported below level 13.
-    static func beginKeptData(_ tx: inout Transaction) {
-        for var node in tx.store.allNodes {
-            // A backup of an earlier release is restored at its own level, and its nodes may have reported since.
-            AwaitedNodeRules.noticeAnswer(of: &node, after: node)
-            tx.putSilently(node)
-            noticeKeptData(of: node, after: Node(), &tx)
-        }
-    }
-
     // MARK: - Kept volumes
 
     private static func recordKeptVolumes(

@@ -20,7 +20,7 @@ enum MissingSourceRules {
     static func recordOrigin(
         _ origin: StackOrigin, of stack: String, deploying named: Set<ServiceID>, _ tx: inout Transaction
     ) {
-        guard tx.level >= FeatureLevel.composeKeys else { return }
+        if tx.earlier.lacksStackOrigins { return }
         let creatable = Set(origin.creatableSources)
         for var service in tx.store.services(in: stack) {
             let before = service.origin

@@ -15,11 +15,11 @@ enum VolumeMoveRules {
         guard node != nil || command.nodeID == .none else { throw SecretRules.notFound("node", command.nodeID) }
         let owners = services(owning: volume, tx.store)
         var homes = tx.store.volumeHomes.rows(under: volume)
-        let keepsData = tx.level >= FeatureLevel.keptData
+        let keepsData = !tx.earlier.lacksKeptData
         if keepsData, try endWait(withoutHome: command, isOwned: !owners.isEmpty, &tx) {
             return Outcome { $0.revision = tx.index }
         }
-        if tx.level >= FeatureLevel.places, homes.isEmpty, !keepsData || owners.isEmpty,
+        if !tx.earlier.movesOnlyRecordedHomes, homes.isEmpty, !keepsData || owners.isEmpty,
             let kept = keptVolume(named: volume, tx.store)
         {
             throw Failure(
@@ -56,7 +56,7 @@ enum VolumeMoveRules {
         homes.removeAll { home in excluded.contains { $0.name == home.service } }
         if homes.isEmpty {
             homes = [VolumeHome { $0.volume = volume }]
-        } else if tx.level >= FeatureLevel.places {
+        } else if !tx.earlier.movesOnlyRecordedHomes {
             homes += moved.filter { owner in !homes.contains { $0.service == owner.name } }.map { owner in
                 VolumeHome {
                     $0.service = owner.name
@@ -64,7 +64,7 @@ enum VolumeMoveRules {
                 }
             }
         }
-        if tx.level >= FeatureLevel.places, homes.contains(where: { $0.place?.nodeID != command.nodeID }) {
+        if !tx.earlier.movesOnlyRecordedHomes, homes.contains(where: { $0.place?.nodeID != command.nodeID }) {
             tx.editCluster { cluster, at in cluster.volumeMoved = at.index }
         }
         for old in homes {

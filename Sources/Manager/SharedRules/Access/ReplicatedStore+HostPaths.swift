@@ -6,7 +6,7 @@ import Store
 
 extension ReplicatedStore {
     /// Whether every stack may mount a path.
-    func isFree(_ path: BindPath) -> Bool { level >= FeatureLevel.leavers && path.isReadOnly && path.isPublic }
+    func isFree(_ path: BindPath) -> Bool { !earlier.lacksFreePaths && path.isReadOnly && path.isPublic }
 
     /// Whether mounting a path needs `--root`. Below level 12 no path is free: `/etc/localtime:ro` then needs `--bind`,
     /// and the other public files `--root`.

@@ -33,7 +33,7 @@ extension ReplicatedStore {
             if !home.service.isEmpty { uses[key.first, default: []].append((home.stack, home.since)) }
             return true
         }
-        guard level >= FeatureLevel.leavers else { return uses.values.flatMap { $0.map(\.stack) } }
+        if earlier.lacksPastUses { return uses.values.flatMap { $0.map(\.stack) } }
         var rows = volume.widerPatterns.flatMap(pastUses.rows(under:))
         pastUses.scan(from: CompositeKey(volume.start, "")) { key, row in
             if volume.includes(key.first) { rows.append(row) }

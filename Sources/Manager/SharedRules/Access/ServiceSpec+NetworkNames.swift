@@ -10,7 +10,7 @@ extension ServiceSpec {
         guard let attachment = task?.networks.first(where: { $0.network == network }) else { return [] }
         var hostname = task?.program?.hostname ?? ""
         if Placeholders.isTemplate(hostname) {
-            var sample = Placeholders(tryOut: self, level: FeatureLevel.own)
+            var sample = Placeholders(tryOut: self)
             hostname = (try? sample.fill(hostname, "")) ?? ""
         }
         return ([name, hostname] + attachment.aliases + aliases).filter { !$0.isEmpty }.map { $0.lowercased() }.distinct

@@ -42,7 +42,7 @@ extension StackBounds {
 
     /// The names in a spec that need an allowance which the stack lacks.
     package func claims(of spec: ServiceSpec, _ neighbours: inout Neighbours) -> [NameClaim] {
-        guard store.level >= FeatureLevel.leavers, !has(.root) else { return [] }
+        guard !store.earlier.allowsAnyNetworkName, !has(.root) else { return [] }
         return (spec.task?.networkNames ?? []).flatMap { network in
             spec.names(on: network).filter { name in
                 mayShare(name: name)

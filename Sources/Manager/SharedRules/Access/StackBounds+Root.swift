@@ -100,7 +100,7 @@ extension StackBounds {
     /// The engine opens what a driver's options name, as root.
     private func causes(of logging: LogDriver?) -> [RootCause] {
         guard let logging else { return [] }
-        let isJournal = logging.name == "journald" && store.level >= FeatureLevel.leavers
+        let isJournal = logging.name == "journald" && !store.earlier.needsRootForJournal
         guard isJournal || ["", "json-file", "local", "none"].contains(logging.name) else {
             return [RootCause(removable: "the log driver \(logging.name)")]
         }

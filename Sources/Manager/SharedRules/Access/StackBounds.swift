@@ -74,7 +74,7 @@ package struct StackBounds {
 
     /// The allowance that a token lacks. A server may trust every token of the cluster that names it as its audience.
     private func missingAudience(of driver: Driver?) -> [Allowance] {
-        guard store.level >= FeatureLevel.identityTokens, let audience = driver?.tokenAudience else { return [] }
+        guard !store.earlier.lacksIdentityTokens, let audience = driver?.tokenAudience else { return [] }
         return has(.audience) { $0.value == audience } ? [] : [Allowance(.audience, audience)]
     }
 
@@ -148,7 +148,7 @@ package struct StackBounds {
             guard allowance.value == name else { return false }
             let network = store.network(named: name)
             guard allowance.id.isEmpty else { return allowance.id == network?.id.bytes }
-            guard let network, store.level >= FeatureLevel.leavers else { return true }
+            guard let network, !store.earlier.allowsNetworksByName else { return true }
             return network.isImplicit || network.isLocal || network.meta?.stack == stack
         }
     }

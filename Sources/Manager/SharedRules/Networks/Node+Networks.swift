@@ -31,5 +31,5 @@ extension Node {
     }
 
     /// Whether its version probes paths, and follows the cluster's `nodePool`.
-    package var knowsPaths: Bool { @inline(never) get { description?.level ?? 0 >= FeatureLevel.paths } }
+    package var knowsPaths: Bool { @inline(never) get { !earlier.lacksAddressPools } }
 }

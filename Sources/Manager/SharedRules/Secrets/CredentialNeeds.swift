@@ -80,7 +80,7 @@ extension CredentialNeeds {
     /// or, if the version is among the latest, at any time since. A version that a compromised node held is not kept.
     package func keptCredentials(of object: some Versioned) -> [(version: UInt64, task: StoredTask)] {
         let kept = object.oldCredentials.filter {
-            $0.hook?.keptUntil ?? .zero != .zero && !($0.exposed && store.level >= FeatureLevel.logins)
+            $0.hook?.keptUntil ?? .zero != .zero && !($0.exposed && !store.earlier.keepsExposedCredentials)
         }
         guard !kept.isEmpty else { return [] }
         let unnotified = unnotifiedTasks(of: object.source)

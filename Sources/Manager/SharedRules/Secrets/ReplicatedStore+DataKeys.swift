@@ -2,8 +2,8 @@ import Model
 import Store
 
 extension ReplicatedStore {
-    /// Whether the rules for data keys apply. To earlier levels, the mark was a label like any other.
-    package func isDataKey(_ secret: Secret) -> Bool { level >= FeatureLevel.dataKeys && secret.isMarkedAsDataKey }
+    /// Whether the rules for data keys apply.
+    package func isDataKey(_ secret: Secret) -> Bool { !earlier.lacksDataKeys && secret.isMarkedAsDataKey }
 
     @specialized(where Object == Secret)
     package func isDataKey<Object: Versioned>(_ object: Object) -> Bool {

@@ -16,7 +16,7 @@ package struct SigningKeys {
     let store: ReplicatedStore
 
     package func contains(_ source: Source) -> Bool {
-        guard store.level >= FeatureLevel.signingKeys, case .secret(let id) = source else { return false }
+        guard !store.earlier.lacksSigningKeys, case .secret(let id) = source else { return false }
         return store.secrets.read(id) { $0.spec?.applicationKey == .signing } == true
     }
 

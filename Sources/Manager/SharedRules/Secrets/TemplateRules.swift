@@ -58,7 +58,7 @@ package enum TemplateRules {
     package static func checkDriver(_ driver: Driver?, _ at: ApplyContext) throws(Failure) {
         guard let driver else { return }
         let message = "template driver '\(driver.name)' is not known"
-        guard at.level >= FeatureLevel.consumers else {
+        if at.earlier.lacksTemplates {
             throw Failure(.invalid, message, why: "this version has no template drivers")
         }
         guard driver == .golang else {
@@ -69,7 +69,7 @@ package enum TemplateRules {
     /// Also refuses a secret that is a template and has a driver or hooks.
     package static func checkDriver(of spec: SecretSpec, _ at: ApplyContext) throws(Failure) {
         try checkDriver(spec.templating, at)
-        if at.level >= FeatureLevel.signingKeys, spec.templating != nil, spec.applicationKey == .signing {
+        if !at.earlier.lacksSigningKeys, spec.templating != nil, spec.applicationKey == .signing {
             throw Failure(
                 .invalid, "a template can't be a signing key", why: "it has no coming and no previous result",
                 try: "a separate secret for the key, which the template names")

@@ -17,7 +17,7 @@ package struct Placeholders {
     private let task: StoredTask
     private let service: Service?
     private let node: Node?
-    /// Whether `{{if}}` and `{{with}}` may be used; before level 7 a spec with them was refused.
+    /// Whether `{{if}}` and `{{with}}` may be used.
     private var allowsConditions = true
     /// Whether a variable may name a secret or a config; its node fills it in then.
     private var allowsSecrets = true
@@ -38,7 +38,7 @@ package struct Placeholders {
     }
 
     /// The placeholders of a sample task for a spec.
-    package init(tryOut spec: ServiceSpec, level: UInt32) {
+    package init(tryOut spec: ServiceSpec, earlier: EarlierRules = .none) {
         var task = StoredTask()
         task.serviceName = spec.name
         task.slot = 1
@@ -47,8 +47,8 @@ package struct Placeholders {
         var node = Node()
         node.name = "node"
         self.init(task, service, on: node)
-        allowsConditions = level >= FeatureLevel.networks
-        allowsSecrets = level >= FeatureLevel.consumers
+        allowsConditions = !earlier.refusesConditions
+        allowsSecrets = !earlier.lacksSecretVariables
     }
 
     /// The values that placeholders can name, as a tree.

@@ -94,6 +94,6 @@ extension ReplicatedStore {
     /// Whether deploys don't record the object's versions, so that no rollback reverts it. That holds for a login to a
     /// registry, since the earlier one has probably expired.
     package func isOutsideReleases(_ object: any Versioned) -> Bool {
-        level >= FeatureLevel.successors && (object as? Secret)?.spec?.isRegistryLogin == true
+        !earlier.rollsOutRegistryLogins && (object as? Secret)?.spec?.isRegistryLogin == true
     }
 }

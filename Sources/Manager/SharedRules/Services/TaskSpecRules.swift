@@ -5,7 +5,7 @@ import Model
 /// The user then learns of the mistake at once, and not from failing tasks. The messages are Swarm's where it has them.
 /// Apply runs these checks, also on old entries, so a stricter rule needs a level or belongs in `Admission`.
 package enum TaskSpecRules {
-    package static func checkTaskSpec(_ task: TaskSpec, level: UInt32 = FeatureLevel.own) throws(Failure) {
+    package static func checkTaskSpec(_ task: TaskSpec, earlier: EarlierRules = .none) throws(Failure) {
         guard let program = task.program else { throw Failure(.invalid, "TaskSpec: missing runtime") }
         if let container = task.container {
             try checkContainer(container)
@@ -30,7 +30,7 @@ package enum TaskSpecRules {
         for reference in Optional(task).files {
             try checkReaction(reference.reaction, of: "\(reference.source.kind) \(reference.name)")
         }
-        try VariableRules.checkVariables(of: program, level: level)
+        try VariableRules.checkVariables(of: program, earlier: earlier)
         try checkHealthCheck(program.health)
         for ulimit in program.ulimits { try checkUlimit(ulimit) }
         for name in program.capabilitiesAdded + program.capabilitiesDropped { try checkCapability(capability: name) }

@@ -5,13 +5,13 @@ import Model
 /// A variable has no path, owner or mode, changes only by a restart, and can have only one source. A reference that
 /// asks for anything else is refused. A *document* is a secret or config of which every key becomes a variable.
 enum VariableRules {
-    static func checkVariables(of program: ProgramSpec, level: UInt32) throws(Failure) {
+    static func checkVariables(of program: ProgramSpec, earlier: EarlierRules) throws(Failure) {
         let references = program.variableReferences
         guard !references.isEmpty else { return }
         let plain = Set(program.environment.map(\.variableName))
         var taken: Set<String> = []
         for (variable, reference) in references {
-            let isDocument = variable == FileTarget.everyKey && level >= FeatureLevel.documents
+            let isDocument = variable == FileTarget.everyKey && !earlier.lacksDocuments
             let role = isDocument ? "the service's variables" : "the variable \(variable.quoted)"
             func refusal(_ why: String, try advice: String) -> Failure {
                 Failure(

@@ -39,18 +39,18 @@ package struct DataPlaces {
     }
 
     package func data(of task: StoredTask, _ service: Service) -> TaskData {
-        TaskData(task.spec, slot: task.slot, of: service, level: store.level)
+        TaskData(task.spec, slot: task.slot, of: service, earlier: store.earlier)
     }
 
     /// The data of a task that is made from the service's present spec.
     package func data(at slot: UInt64, of service: Service) -> TaskData {
-        TaskData(service.spec?.task, slot: slot, of: service, level: store.level)
+        TaskData(service.spec?.task, slot: slot, of: service, earlier: store.earlier)
     }
 
     /// The places and other paths that the nodes must examine and report on for this service. They include those of an
     /// earlier spec whose tasks may still run.
     package func watchedPlaces(of service: Service) -> [String] {
-        guard store.level >= FeatureLevel.places, service.kind == .service, let mode = service.spec?.replicated else {
+        guard !store.earlier.lacksPlaceFacts, service.kind == .service, let mode = service.spec?.replicated else {
             return creationPaths(of: service) + service.shares
         }
         var earlier = service

@@ -3,7 +3,7 @@ import Wire
 
 /// Sorts a task's mounts by whether their data ties the task to one node.
 ///
-/// A *place* is a local named volume or, from level 12 on, the source of a writable bind mount. A place that belongs to
+/// A *place* is a local named volume or the source of a writable bind mount. A place that belongs to
 /// one task alone draws that task's successors to its node, as does `db` for a single replica, or `db-{{.Task.Slot}}`
 /// for each of several. A place that several tasks name draws none of them.
 package struct TaskData {
@@ -17,10 +17,11 @@ package struct TaskData {
     package private(set) var hasSlotVolumes = false
 
     /// - Parameter spec: the task's own, which may be older than the service's.
-    package init(_ spec: TaskSpec?, slot: UInt64, of service: Service, level: UInt32) {
+    package init(_ spec: TaskSpec?, slot: UInt64, of service: Service, earlier: EarlierRules = .none) {
         for mount in spec?.program?.mounts ?? [] where mount.storage != .elsewhere {
             let isPath = mount.storage == .host
-            guard !isPath || level >= FeatureLevel.places, let name = Self.name(of: mount, slot: slot, service) else {
+            let canHaveHome = !(isPath && earlier.lacksPathHomes)
+            guard canHaveHome, let name = Self.name(of: mount, slot: slot, service) else {
                 writesToHost = writesToHost || !mount.readOnly
                 continue
             }

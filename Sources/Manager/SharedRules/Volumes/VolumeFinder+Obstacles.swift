@@ -45,7 +45,7 @@ extension VolumeFinder {
     /// A container outside the cluster that writes to the place. It holds back only a service's first start, since a
     /// backup container may have a place mounted for years.
     private func foreignWriter(of place: String, on node: Node) -> String? {
-        guard let writer = node.facts(of: place)?.writer, !writer.isEmpty, service.firstLevel >= FeatureLevel.places,
+        guard let writer = node.facts(of: place)?.writer, !writer.isEmpty, !service.earlier.ignoresForeignWriters,
             service.kind == .service, store.dataPlaces.hasNeverWorked(service)
         else { return nil }
         let homes = store.volumeHomes.rows(under: place)

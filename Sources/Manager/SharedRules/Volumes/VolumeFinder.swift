@@ -104,14 +104,14 @@ package struct VolumeFinder {
         guard !PlaceName(home.volume).isPath, !node.hasPlace(home.volume) else { return .on(node) }
         // A host that has joined again may have been installed anew.
         let isUnconfirmed =
-            node.id != home.place?.nodeID && node.description?.level ?? 0 >= FeatureLevel.volumes
+            node.id != home.place?.nodeID && !node.earlier.listsNoVolumes
             && node.volumes?.isCut != true
         return home.isMissing || isUnconfirmed ? .missing(from: node) : .on(node)
     }
 
     /// Why the home's node may not have the data, although it may have something of the right name.
     private func doubt(about home: VolumeHome, on node: Node) -> Location? {
-        guard store.level >= FeatureLevel.places else { return nil }
+        if store.earlier.lacksPlaceFacts { return nil }
         let place = home.volume
         let isRestored = home.doubtedAt != .zero
         if isRestored, case let awaited = awaitedNodes, !awaited.isEmpty { return .unreported(awaited) }

@@ -40,8 +40,7 @@ extension ReplicatedStore {
     /// A user who still has an expired permit that showed values; `nil`: there is none. Time alone changes nothing in
     /// the store: such a permit ends only when an entry changes its user.
     package func userWithExpiredPermit(at time: Timestamp) -> User? {
-        guard level >= FeatureLevel.closedGuards else { return nil }
-        return indexes.users.firstExpiries.filter { $0.value.hasPassed(at: time) }.keys.min().flatMap { users[$0] }
+        indexes.users.firstExpiries.filter { $0.value.hasPassed(at: time) }.keys.min().flatMap { users[$0] }
     }
 }
 

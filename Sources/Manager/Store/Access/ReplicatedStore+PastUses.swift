@@ -12,7 +12,7 @@ extension ReplicatedStore {
     package func pastUses(of secret: SecretID) -> [PastUse] { pastUses.rows(under: PastUse.key(of: secret)) }
 
     mutating func recordPastUses(of task: StoredTask) {
-        guard level >= FeatureLevel.leavers, task.nodeID != .none, task.kind != .grant else { return }
+        guard !earlier.lacksPastUses, task.nodeID != .none, task.kind != .grant else { return }
         let secrets = task.spec.secretIDs
         let places = task.spec?.sharedPlaces(of: task.serviceName) ?? []
         guard !secrets.isEmpty || !places.isEmpty else { return }
@@ -39,7 +39,7 @@ extension ReplicatedStore {
     /// Records that the stacks whose services a secret's driver calls have had its secrets: the driver sends them its
     /// logins and its values.
     mutating func recordPastServers(of head: Secret) {
-        guard level >= FeatureLevel.leavers else { return }
+        if earlier.lacksPastUses { return }
         let sent = head.secretsSentByDriver(in: self)
         for bound in head.boundServices {
             let owner = bound.stack.isEmpty ? Workload(.service, bound.service).description : bound.stack

@@ -6,7 +6,7 @@ import Wire
 
 extension ReplicatedStore {
     /// The trail's extent and its last hash; `nil` below level 4, which has no trail.
-    package var auditHead: AuditHead? { level < FeatureLevel.audit ? nil : audit.head(days: auditDays) }
+    package var auditHead: AuditHead? { earlier.lacksAuditTrail ? nil : audit.head(days: auditDays) }
 
     /// One page of the records that `read` asks for.
     ///
@@ -21,10 +21,10 @@ extension ReplicatedStore {
     }
 
     package func checkHasAudit() throws(Failure) {
-        guard level < FeatureLevel.audit else { return }
+        guard earlier.lacksAuditTrail else { return }
         throw Failure(
             .unimplemented, "this cluster has no audit trail yet",
-            why: "it works at feature level \(level) until every manager offers level \(FeatureLevel.audit)",
+            why: "it works at feature level \(level) until every manager offers level 4",
             try: "conclave status shows each manager's version and level")
     }
 

@@ -80,12 +80,12 @@ extension ReplicatedStore {
     /// The nodes that have not reported their data since the cluster was recreated, and so may have newer data than the
     /// store knows of. Some of them have been removed.
     package var awaitedNodes: [Node] {
-        guard level >= FeatureLevel.keptData, wasRecreated else { return [] }
+        guard !earlier.lacksAwaitedNodes, wasRecreated else { return [] }
         return nodes.compactMap { $1.isAwaited && !$1.isLost ? $1 : nil } + (cluster?.absentNodes ?? [])
     }
 
     /// Whether a node's release hides secrets' values in programs' output as well as this one does.
     package func masksOutput(_ node: NodeID) -> Bool {
-        sharedNode(node)?.value.description?.level ?? 0 >= FeatureLevel.maskedOutput
+        sharedNode(node)?.value.earlier.masksOutputLess == false
     }
 }

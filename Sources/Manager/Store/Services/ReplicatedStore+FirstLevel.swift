@@ -10,7 +10,10 @@ extension ReplicatedStore {
     /// Whether the cluster was created at level 1, and no later leader has listed its keys or recreated it.
     ///
     /// Level 1 hashed the texts of failures, so such a store has no state hash: all managers begin theirs together.
-    package var isOfFirstLevel: Bool { statedLevel == 1 && cluster?.keyState == nil && !wasRecreated }
+    package var isOfFirstLevel: Bool {
+        guard let statedLevel, EarlierRules(level: statedLevel).hashesFailureTexts else { return false }
+        return cluster?.keyState == nil && !wasRecreated
+    }
 
     /// Brings a store that level 1 saved to the state that its entries give today.
     mutating func finishFirstLevelSnapshot() {

@@ -2,7 +2,7 @@ import Model
 import Wire
 
 // A client says which stack an object belongs to by a label. These properties read that label, and are empty for an
-// object outside any stack. From level 7 on, apply copies it into `Meta.stack` when the object is created.
+// object outside any stack. Apply copies it into `Meta.stack` when the object is created.
 
 extension StringMap {
     package var stack: String { self[StackLabel.namespace] ?? "" }

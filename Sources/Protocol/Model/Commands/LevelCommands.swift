@@ -35,26 +35,21 @@ public struct RecordExec: Message {
 }
 
 extension Command {
-    /// The lowest level that a member needs to apply this command, in a cluster of any level.
+    /// The lowest level that a member needs to apply this command. Its entry carries this or the cluster's level,
+    /// whichever is higher.
     ///
+    /// A leader proposes only `RaiseLevel` below `FeatureLevel.previous`, so a command which that level knows needs no more.
     /// There is no `default`: a new command that got the lowest level by oversight would reach managers that can't read it.
     package var level: UInt32 {
         switch self {
         case .bootstrap(let bootstrap): bootstrap.cluster?.level ?? 0
         case .raiseLevel(let raise): raise.level
-        case .recordExec: FeatureLevel.audit
-        case .rotationResult: FeatureLevel.drivers
-        case .noteNotifications, .resetTimes: FeatureLevel.slowFaults
-        case .moveVolume: FeatureLevel.volumes
-        case .declareLost: FeatureLevel.keptData
-        case .steerStack: FeatureLevel.stoppedStacks
-        case .undoDeploy: FeatureLevel.provenSpecs
-        case .changeUser, .changeAllowances, .admitKey, .recordAccess: FeatureLevel.users
-        case .createNetwork, .removeNetwork, .moveNetwork: FeatureLevel.networks
         case .createSecret, .updateSecret, .removeSecret, .createConfig, .updateConfig, .removeConfig,
             .createService, .updateService, .removeService, .changeTasks, .stagePiece, .publishStack,
             .steerRollout, .hookResult, .addNode, .updateNode, .removeNode, .renewNode, .observeNodes,
-            .approveMember, .rotateToken, .turnKeys, .changeCluster, .noteBackup:
+            .approveMember, .rotateToken, .turnKeys, .changeCluster, .noteBackup, .recordExec, .rotationResult,
+            .noteNotifications, .resetTimes, .moveVolume, .declareLost, .steerStack, .undoDeploy, .changeUser,
+            .changeAllowances, .admitKey, .recordAccess, .createNetwork, .removeNetwork, .moveNetwork:
             FeatureLevel.lowest
         }
     }

@@ -16,16 +16,17 @@ extension Explained {
         }
     }
 
-    /// Sets the fault in a stored object. Below level 11 only its text is kept, as the managers of earlier releases do (S1).
-    package mutating func storeFault(_ new: Fault?, level: UInt32) {
+    /// Sets the fault in a stored object.
+    package mutating func storeFault(_ new: Fault?, earlier: EarlierRules) {
         fault = new
-        if level < FeatureLevel.problems { recordedFault = nil }
+        if earlier.storesFaultsAsText { recordedFault = nil }
     }
 
     /// Takes over the fault of a command. Its text stays as it is, since an audit record may be made of it (S13).
-    package mutating func storeFault<Other: Explained>(of other: Other, after words: String = "", level: UInt32) {
+    package mutating func storeFault<Other: Explained>(of other: Other, after words: String = "", earlier: EarlierRules)
+    {
         self[keyPath: Self.fullText] = (words + other[keyPath: Other.fullText]).abridged
-        recordedFault = level < FeatureLevel.problems ? nil : other.fault?.prefixed(words).bounded
+        recordedFault = earlier.storesFaultsAsText ? nil : other.fault?.prefixed(words).bounded
     }
 }
 
@@ -80,9 +81,9 @@ extension RotationStatus {
     /// The driver's remark, or why the last rotation's version is not in use.
     package var remark: Fault? { warning.isEmpty ? nil : recordedWarning ?? EarlierTexts.remark(warning) }
 
-    package mutating func storeRemark(_ new: Fault?, level: UInt32) {
+    package mutating func storeRemark(_ new: Fault?, earlier: EarlierRules = .none) {
         warning = new?.revealed.abridged ?? ""
-        recordedWarning = level < FeatureLevel.problems ? nil : new?.bounded
+        recordedWarning = earlier.storesFaultsAsText ? nil : new?.bounded
     }
 }
 

@@ -61,7 +61,7 @@ extension Secret: QuotingOutput {
     package mutating func dropOutputs() {
         rotation?.dropOutputOfFault()
         if let remark = rotation?.remark, !remark.output.isEmpty {
-            rotation?.storeRemark(remark.withOutputsDropped, level: FeatureLevel.own)
+            rotation?.storeRemark(remark.withOutputsDropped)
         }
         lastCheck?.fault?.dropOutputs()
         if lastCheck?.warning.isEmpty == false { lastCheck?.warning = Fault.dropped }

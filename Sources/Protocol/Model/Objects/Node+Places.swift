@@ -37,11 +37,11 @@ extension Node {
     }
 
     /// Whether the node's release examines kept volumes, and answers `askedAt`.
-    package var reportsKeptData: Bool { description?.level ?? 0 >= FeatureLevel.keptData && description?.places != nil }
+    package var reportsKeptData: Bool { !earlier.lacksKeptData && description?.places != nil }
 
     /// Whether the node has a container engine that has not listed its volumes since the daemon started.
     package var owesVolumes: Bool {
-        guard let description, description.level >= FeatureLevel.volumes else { return false }
+        guard let description, !description.earlier.listsNoVolumes else { return false }
         return description.volumes == nil && description.attributes[NodeDescription.engineAttribute] != nil
     }
 }

@@ -43,8 +43,6 @@ package struct PlainOption: @unchecked Sendable {
     package var shownDefault = ""
     /// The beginning of its line in `service inspect --pretty`; `nil`: Docker's page has a line for it.
     package var title: String?
-    /// The feature level that has added it.
-    package var level: UInt32 = 0
     /// Its name in the refusal of a host program; `nil`: managers accept it for one.
     package var onlyInContainers: String?
     package let allowance: Need
@@ -90,29 +88,29 @@ package struct PlainOption: @unchecked Sendable {
         PlainOption(
             field: .size(\.shmBytes), flag: FlagWords(name: "shm-size", help: "Size of /dev/shm, such as 256m"),
             stackKey: "shm_size", dockerName: "ShmSize", apiMinor: nil, inHostConfig: "ShmSize", title: "Shm size:\t",
-            level: FeatureLevel.networks, allowance: .none),
+            allowance: .none),
         PlainOption(
             field: .number(\.oomScoreAdjustment, -1000...1000),
             flag: FlagWords(
                 name: "oom-score-adj", help: "Tune the host's OOM preferences for the containers, from -1000 to 1000"),
             stackKey: "oom_score_adj", dockerName: "OomScoreAdj", apiMinor: 46, inHostConfig: "OomScoreAdj",
-            title: "OOM score adj:\t", level: FeatureLevel.networks, onlyInContainers: "an OOM score adjustment",
+            title: "OOM score adj:\t", onlyInContainers: "an OOM score adjustment",
             allowance: .root("a negative oom_score_adj") { $0.program?.oomScoreAdjustment ?? 0 < 0 }),
         PlainOption(
             field: .onOff(\.forbidsNewPrivileges),
             flag: FlagWords(name: "no-new-privileges", help: "Keep set-user-ID programs from gaining privileges"),
             stackKey: "no-new-privileges", stackList: "security_opt", dockerName: "NoNewPrivileges", apiMinor: nil,
-            title: "No new privileges:\t", level: FeatureLevel.composeKeys, allowance: .none),
+            title: "No new privileges:\t", allowance: .none),
         PlainOption(
             field: .number(\.cpuShares, 0...262_144),
             flag: FlagWords(name: "cpu-shares", help: "Weight of each task when processors are scarce (default 1024)"),
             stackKey: "cpu_shares", dockerName: "CpuShares", apiMinor: nil, inHostConfig: "CpuShares",
-            title: "CPU shares:\t", level: FeatureLevel.composeKeys, onlyInContainers: "CPU shares", allowance: .none),
+            title: "CPU shares:\t", onlyInContainers: "CPU shares", allowance: .none),
         PlainOption(
             field: .text(\.cpuSet),
             flag: FlagWords(name: "cpuset-cpus", help: "Processors that the tasks may use, such as 0-3 or 0,2"),
             stackKey: "cpuset", dockerName: "CpusetCpus", apiMinor: nil, inHostConfig: "CpusetCpus",
-            title: "CPU set:\t", level: FeatureLevel.composeKeys, onlyInContainers: "a set of processors",
+            title: "CPU set:\t", onlyInContainers: "a set of processors",
             allowance: .none),
     ]
 }
@@ -149,11 +147,4 @@ extension PlainOption {
     }
 
     private static let unset = ProgramSpec()
-}
-
-extension ProgramSpec {
-    /// The highest feature level of the plain options that are set.
-    package var optionLevel: UInt32 {
-        PlainOption.all.reduce(0) { $1.level > $0 && $1.isSet(in: self) ? $1.level : $0 }
-    }
 }

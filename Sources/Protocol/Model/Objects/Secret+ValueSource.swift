@@ -43,13 +43,13 @@ extension SecretSpec {
     ///
     /// The schedule of a generated signing key is always the file's. Whoever takes `x-rotate` or `x-key` out of it, perhaps
     /// because the key also encrypts, expects no further change.
-    package mutating func keepRotation(of held: Secret, level: UInt32 = FeatureLevel.own) {
+    package mutating func keepRotation(of held: Secret, earlier: EarlierRules = .none) {
         guard driver != nil else {
             let stated = rotation
             driver = held.spec?.driver
             rotation = held.spec?.rotation
             let isSigningKey = applicationKey == .signing || held.spec?.applicationKey == .signing
-            guard level >= FeatureLevel.signingKeys, isSigningKey, isGeneratedOnce, driver == nil else { return }
+            guard !earlier.lacksSigningKeys, isSigningKey, isGeneratedOnce, driver == nil else { return }
             var kept = rotation ?? RotationSpec()
             kept.schedule = stated?.schedule ?? ""
             kept.rollout = stated?.rollout

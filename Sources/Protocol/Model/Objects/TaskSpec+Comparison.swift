@@ -20,14 +20,13 @@ extension TaskSpec {
         container?.unpinned = before.unpinned
     }
 
-    /// Like `keepOneOffRequests`, for a deployment, which may itself ask for a new lookup from level 8 on, and for new
-    /// tasks from level 13 on.
-    package mutating func keepOneOffRequests(of held: TaskSpec?, level: UInt32) {
+    /// Like `keepOneOffRequests`, for a deployment, which may itself ask for a new lookup or for new tasks.
+    package mutating func keepOneOffRequests(of held: TaskSpec?, earlier: EarlierRules) {
         let asked = container
         let forced = forceUpdate
         keepOneOffRequests(of: held)
-        if level >= FeatureLevel.provenNodes, held != nil { forceUpdate = max(forceUpdate, forced) }
-        if level >= FeatureLevel.returns, asked?.lookup ?? 0 > container?.lookup ?? 0 { container = asked }
+        if !earlier.ignoresForcedDeploys, held != nil { forceUpdate = max(forceUpdate, forced) }
+        if !earlier.ignoresDeployedLookups, asked?.lookup ?? 0 > container?.lookup ?? 0 { container = asked }
     }
 }
 

@@ -69,19 +69,22 @@ extension Reaction {
 }
 
 extension TaskSpec? {
-    /// The level that a node must have to run the task; 0: any node can.
-    package var nodeLevel: UInt32 {
-        guard let program = self?.program else { return 0 }
-        guard program.document == nil else { return FeatureLevel.documents }
+    /// The level that a node must have to run the task; 0: any node that gets a session can.
+    ///
+    /// A part of a spec that the previous release would ignore returns its level here. Today there is none.
+    package var nodeLevel: UInt32 { 0 }
+
+    /// Whether the task has variables from secrets or configs, or a reaction that verifies and restarts.
+    var hasHiddenVariablesOrVerifiedRestart: Bool {
+        guard let program = self?.program else { return false }
         let reactions: [Reaction?] = files.map(\.reaction) + [program.reaction]
-        let isNew =
-            !program.hiddenVariables.isEmpty || reactions.contains { $0?.restart == true && $0?.verify != [] }
-        return isNew ? FeatureLevel.consumers : 0
+        return !program.hiddenVariables.isEmpty || reactions.contains { $0?.restart == true && $0?.verify != [] }
     }
 
     /// Whether a running task is asked about the versions for which it will be replaced.
     package var verifiesBeforeRestart: Bool {
-        files.contains { $0.reaction?.verify.isEmpty == false } && nodeLevel >= FeatureLevel.consumers
+        guard files.contains(where: { $0.reaction?.verify.isEmpty == false }) else { return false }
+        return self?.program?.document != nil || hasHiddenVariablesOrVerifiedRestart
     }
 }
 

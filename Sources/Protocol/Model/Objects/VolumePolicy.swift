@@ -16,7 +16,8 @@ extension Service {
 
     /// `nil`: the service is older than the policy for this kind of place, and moves until its owner chooses.
     package func volumePolicy(for place: String) -> VolumePolicy? {
-        spec?.labels[VolumePolicy.label].flatMap(VolumePolicy.init)
-            ?? (firstLevel >= (PlaceName(place).isPath ? FeatureLevel.places : FeatureLevel.volumes) ? .wait : nil)
+        if let chosen = spec?.labels[VolumePolicy.label].flatMap(VolumePolicy.init) { return chosen }
+        let isOlderThanPolicy = PlaceName(place).isPath ? earlier.lacksPathHomes : earlier.lacksHomes
+        return isOlderThanPolicy ? nil : .wait
     }
 }

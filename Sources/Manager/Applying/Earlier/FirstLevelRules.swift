@@ -2,10 +2,6 @@ import Model
 import Store
 import Wire
 
-extension ApplyContext {
-    var isOfFirstLevel: Bool { level == 1 }
-}
-
 /// Makes entries of level 1, the oldest feature level, give the result that they gave then.
 ///
 /// One manager may replay entries that another has in a snapshot, and both must reach the same store (S1). So today's
@@ -45,7 +41,7 @@ enum FirstLevelRules {
     /// The services whose previous specs name `source` while they are updated; level 1 counted those as users even if
     /// no rollback was possible.
     static func firstLevelUsers(of source: Source, _ tx: Transaction) -> [Service] {
-        guard tx.context.isOfFirstLevel else { return [] }
+        guard tx.earlier.countsPreviousSpecsAsUsers else { return [] }
         return tx.store.services.values.filter { service in
             service.updateStatus?.state == .updating
                 && (service.previousSpec?.task).references.contains { $0.source == source }

@@ -1,0 +1,21 @@
+// The objects that carry a level of their own, and the old rules that follow from it.
+
+extension NodeDescription {
+    /// What the release that wrote this description did differently. The store keeps a description until its node returns.
+    package var earlier: EarlierRules { EarlierRules(level: level) }
+}
+
+extension Node {
+    /// What the node's release did differently. A node without a description counts as older than every level.
+    package var earlier: EarlierRules { EarlierRules(level: description?.level ?? 0) }
+}
+
+extension Service {
+    /// The old rules that the service keeps because of its `firstLevel`.
+    package var earlier: EarlierRules { EarlierRules(level: firstLevel) }
+}
+
+extension StoredTask {
+    /// The old rules that the task keeps because of the `firstLevel` which it has copied from its service.
+    package var earlier: EarlierRules { EarlierRules(level: firstLevel) }
+}
