@@ -13,7 +13,7 @@ import Testing
     private static let releases = Recording.releases(with: "rich-state.tar.gz")
 
     /// The kinds that the releases with rich states could not all store, by the level that brought each.
-    private static let laterKinds: [SavedKind: UInt32] = [.pastUse: FeatureLevel.leavers]
+    private static let laterKinds: [SavedKind: UInt32] = [.pastUse: 12]
 
     /// The store that a manager's snapshot and the entries after it give.
     private static func store(of manager: String, in archive: String) throws -> ReplicatedStore {

@@ -23,7 +23,7 @@ import Wire
         -----END TRUSTED CERTIFICATE-----
         """
 
-    @Test(arguments: [FeatureLevel.audit, FeatureLevel.sets - 1, FeatureLevel.sets])
+    @Test(arguments: [UInt32(4), 5, 6])
     func `a config's end is read by the rules of its entry's level`(level: UInt32) throws {
         var (fixture, founder, command) = (StoreFixture(clustered: false), Bootstrap.founder, CreateConfig())
         founder.cluster?.level = level
@@ -32,10 +32,10 @@ import Wire
         command.data = Bytes(utf8: Self.trusted)
         fixture.run(.createConfig(command))
         let version = try #require(fixture.store.config(named: "ca")?.versions.first)
-        #expect(version.expires == (level < FeatureLevel.sets ? .zero : Timestamp(seconds: 2_576_028_979)))
+        #expect(version.expires == (level < 6 ? .zero : Timestamp(seconds: 2_576_028_979)))
     }
 
-    @Test(arguments: [FeatureLevel.problems - 1, FeatureLevel.problems])
+    @Test(arguments: [UInt32(10), 11])
     func `a certificate that is stored two days before its end is a problem at once`(level: UInt32) throws {
         var (fixture, founder, command) = (StoreFixture(clustered: false), Bootstrap.founder, CreateConfig())
         founder.cluster?.level = level
@@ -49,6 +49,6 @@ import Wire
         }
         #expect(
             ProblemFinder(store, at: now).problems.map(\.knownCode)
-                == (level < FeatureLevel.problems ? [] : [.valueExpiring]))
+                == (level < 11 ? [] : [.valueExpiring]))
     }
 }

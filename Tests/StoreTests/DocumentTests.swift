@@ -82,15 +82,12 @@ extension StoreFixture {
         #expect(fixture.service(spec).failure?.why.contains("only one document") == true)
     }
 
-    @Test func `a document needs level 13, of the cluster and of its node`() {
+    @Test func `a document needs level 13`() {
         var fixture = StoreFixture(document: "{}", level: 12)
         var spec = fixture.documentSpec
         // Level 12 refused the name before it came to this option, which has another code.
         spec.task?.program?.sysctls["net.core.somaxconn"] = "1"
         #expect(fixture.service(spec).failure?.code == .invalid)
-        spec.task?.isAttached = true
-        spec.task?.program?.openInput = true
-        #expect(fixture.store.nodeLevel(of: spec.task) == 13)
         #expect(fixture.store.templateUse.restartsForTemplate(spec.task))
     }
 

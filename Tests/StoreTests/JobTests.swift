@@ -179,7 +179,7 @@ extension StoreFixture {
         var fixture = StoreFixture(clustered: false)
         fixture.run(.bootstrap(.formerFounder))
         #expect(try fixture.put(fixture.labelled()).isEmpty)
-        fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
+        fixture.run(.raiseLevel(RaiseLevel { $0.level = 7 }))
         try fixture.edit { $0.replicated?.replicas = 1 }
         #expect(fixture.held == fixture.labelled(replicas: 1))
         try fixture.put(fixture.labelled(["skip-running": "true"]))

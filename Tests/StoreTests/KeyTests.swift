@@ -111,7 +111,7 @@ private final class KeyedStoreFixture {
             func noteBackup() { keys.run(.noteBackup(NoteBackup(.stored, index: keys.store.index))) }
             noteBackup()
             keys.replaceKey(kind)
-            keys.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.sets }))
+            keys.run(.raiseLevel(RaiseLevel { $0.level = 6 }))
             #expect(!keys.store.isLastBackupOutdated)
             keys.addNode(7)
             #expect(keys.store.isLastBackupOutdated == (kind != .payload))
@@ -203,12 +203,12 @@ private final class KeyedStoreFixture {
         #expect(it.cluster.keyState?.purge == it.store.index)
     }
 
-    @Test(arguments: [false, true], [FeatureLevel.networks, FeatureLevel.returns])
+    @Test(arguments: [false, true], [UInt32(7), 8])
     func `a manager that leaves ends keys and tokens, from level 8 also the workers' tokens`(
         isRemoved: Bool, level: UInt32
     ) {
         let it = KeyedStoreFixture(level: level)
-        let kept: [UInt64] = level < FeatureLevel.returns ? [1] : []
+        let kept: [UInt64] = level < 8 ? [1] : []
         it.change { $0.autolock = true }
         it.replaceKey(.unlock)
         it.addToken(1)

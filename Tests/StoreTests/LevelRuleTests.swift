@@ -18,7 +18,7 @@ struct LevelRuleTests {
         return fixture
     }
 
-    @Test(arguments: [(FeatureLevel.places - 1, FailureCode.notFound), (FeatureLevel.places, .conflict)])
+    @Test(arguments: [(UInt32(11), FailureCode.notFound), (12, .conflict)])
     func `an unnamed volume can't be moved, and is known as such once nodes report it`(
         level: UInt32, code: FailureCode
     ) {
@@ -37,28 +37,28 @@ struct LevelRuleTests {
         #expect(fixture.run(.moveVolume(move)).failure?.code == code)
     }
 
-    @Test(arguments: [FeatureLevel.keptData - 1, FeatureLevel.keptData])
+    @Test(arguments: [UInt32(12), 13])
     func `a service remembers its kept volumes from level 13 on, also those that were reported before`(level: UInt32)
         throws
     {
         var fixture = makeCluster(at: level)
         _ = fixture.service(fixture.spec("web"))
         let service = try #require(fixture.store.service(named: "web"))
-        var description = NodeDescription { $0.level = FeatureLevel.keptData }
+        var description = NodeDescription { $0.level = 13 }
         description.places = NodePlaces { $0.kept = [KeptVolume { $0.serviceID = service.id }] }
         var observation = NodeObservation { $0.id = node }
         observation.description = description
         fixture.run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
-        #expect(fixture.store.service(service.id)?.keptVolumes.count == (level < FeatureLevel.keptData ? 0 : 1))
-        fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.keptData }))
+        #expect(fixture.store.service(service.id)?.keptVolumes.count == (level < 13 ? 0 : 1))
+        fixture.run(.raiseLevel(RaiseLevel { $0.level = 13 }))
         #expect(fixture.store.service(service.id)?.keptVolumes.count == 1)
     }
 
-    @Test(arguments: [FeatureLevel.migrations - 1, FeatureLevel.migrations])
+    @Test(arguments: [UInt32(11), 12])
     func `only a one-off job may be attached to a client, once tasks can be`(level: UInt32) {
         var fixture = makeCluster(at: level)
         var spec = fixture.spec("web")
         spec.task?.isAttached = true
-        #expect(fixture.service(spec).failure?.code == (level < FeatureLevel.migrations ? nil : .invalid))
+        #expect(fixture.service(spec).failure?.code == (level < 12 ? nil : .invalid))
     }
 }

@@ -44,7 +44,7 @@ extension StoreFixture {
     fileprivate mutating func runEarlier(_ command: Command) {
         let proposal = Proposal { $0.command = command }
         var entry = Entry(term: Term(1), index: store.index.next, body: proposal.encoded(), sealed: Bytes())
-        entry.minLevel = FeatureLevel.sets
+        entry.minLevel = 6
         apply(entry)
     }
 
@@ -63,7 +63,7 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
     var fixture = StoreFixture()
 
     init() {
-        fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
+        fixture.run(.raiseLevel(RaiseLevel { $0.level = 7 }))
         fixture.describeNode { $0.routes = ["10.192.0.0/24 eth0"] }
     }
 
@@ -233,14 +233,14 @@ private func port(_ published: UInt32, host: Bool = false, at address: String = 
 
     @Test mutating func `tasks can leave an engine's network that they keep from being removed`() throws {
         var bootstrap = Bootstrap.founder
-        bootstrap.cluster?.level = FeatureLevel.moves - 1
+        bootstrap.cluster?.level = 12
         fixture = StoreFixture(clustered: false)
         fixture.run(.bootstrap(bootstrap))
         fixture.describeNode { $0.engineNetworks = ["own"] }
         _ = fixture.service(fixture.container("a", in: ["own"]))
         let early = fixture.run(move("own", leavingEngine: true)).failure
         #expect(early?.advice.hasPrefix("scale its services to 0, remove network own") == true)
-        fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.moves }))
+        fixture.run(.raiseLevel(RaiseLevel { $0.level = 13 }))
         let unasked = fixture.run(move("own", leavingEngine: false)).failure
         #expect(unasked?.advice.hasPrefix("conclave network move --force own") == true)
         #expect(fixture.run(move("own", leavingEngine: true)).failure == nil)

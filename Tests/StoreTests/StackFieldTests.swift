@@ -31,7 +31,7 @@ import Wire
         }
         let staged = StagedService { ($0.id, $0.spec) = (ServiceID(high: 7, low: 1), service) }
         var pieces: [StagedPiece] = [.secret(secret), .config(config), .service(staged)]
-        if fixture.store.level >= FeatureLevel.networks { pieces.append(.network(network)) }
+        if fixture.store.level >= 7 { pieces.append(.network(network)) }
         let id = DeploymentID(high: 6, low: 1)
         for (place, piece) in pieces.enumerated() {
             let sealed: Bytes = place == 0 && isNew ? [1] : Bytes()
@@ -54,7 +54,7 @@ import Wire
 
     private static func handOfLevel6() -> StoreFixture {
         var (fixture, bootstrap) = (StoreFixture(clustered: false), Bootstrap.founder)
-        bootstrap.cluster?.level = FeatureLevel.sets
+        bootstrap.cluster?.level = 6
         fixture.run(.bootstrap(bootstrap))
         return fixture
     }
@@ -92,7 +92,7 @@ import Wire
         _ = Self.deploy(&fixture)
         let before = try Self.metas(fixture.store)
         #expect(try before.allSatisfy { $0?.stack == "" } && Self.labels(fixture.store).allSatisfy { $0 == Self.own })
-        #expect(fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks })).failure == nil)
+        #expect(fixture.run(.raiseLevel(RaiseLevel { $0.level = 7 })).failure == nil)
         #expect(Self.deploy(&fixture).failure == nil)
         let after = try Self.metas(fixture.store)
         #expect(after.map { $0?.revision } == before.map { $0?.revision } && after.allSatisfy { $0?.stack == "shop" })

@@ -11,7 +11,7 @@ import Wire
     private static func storeOfEveryKind() throws -> StoreFixture {
         var fixture = StoreFixture(clustered: false)
         var bootstrap = Bootstrap.founder
-        bootstrap.cluster?.level = FeatureLevel.sets
+        bootstrap.cluster?.level = 6
         fixture.run(.bootstrap(bootstrap))
         let worker = Node { ($0.id, $0.name, $0.role, $0.key) = (NodeID(high: 2, low: 0), "w", .worker, [2]) }
         fixture.run(.addNode(AddNode { $0.node = worker }), request: RequestID(high: 1, low: 1), digest: [4])
@@ -89,7 +89,7 @@ import Wire
 
     @Test func `every kind of record is saved, and loaded again`() throws {
         var fixture = try Self.storeOfEveryKind()
-        fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
+        fixture.run(.raiseLevel(RaiseLevel { $0.level = 7 }))
         let network = CreateNetwork { ($0.id, $0.spec) = (NetworkID(high: 5, low: 1), NetworkSpec { $0.name = "n" }) }
         fixture.run(.createNetwork(network))
         var store = fixture.store

@@ -11,7 +11,6 @@ import Wire
     /// The secrets `db` and `other`, and `url`, a template that names `db`.
     private static func filledFixture() -> StoreFixture {
         var fixture = StoreFixture()
-        fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.consumers }))
         let envelope = ValueEnvelope { $0.template = TemplateNames { $0.secrets = ["db"] } }
         _ = [fixture.secret("db"), fixture.secret("other"), fixture.secret("url", sealed: envelope.encoded())]
         return fixture
@@ -30,18 +29,6 @@ import Wire
             fixture.store.taskVersions.versions(for: task), of: task
         ).versions
         #expect(assigned.map(\.isTemplate) == [false, false, true] && assigned[2].named == [0])
-    }
-
-    @Test func `a node of an earlier release gets no template`() throws {
-        var fixture = Self.filledFixture()
-        _ = fixture.service(fixture.spec("web", [fixture.reference("db"), fixture.reference("url")]))
-        let id = try fixture.task(of: "web")
-        let task = try #require(fixture.store.task(id))
-        let versions = fixture.store.taskVersions.versions(for: task)
-        #expect(fixture.store.nodeLevel(of: task.spec) == FeatureLevel.consumers)
-        #expect(
-            !fixture.store.taskVersions.canFillIn(versions, on: task.nodeID)
-                && fixture.store.taskVersions.canFillIn([versions[0]], on: task.nodeID))
     }
 
     @Test func `a target wins over a secret's own name`() {

@@ -14,7 +14,7 @@ import Wire
     private let node = NodeID(high: 1, low: 0)
     private var fixture = StoreFixture(clustered: false)
 
-    private mutating func begin(at level: UInt32 = FeatureLevel.untriedLogins, isAlsoFile: Bool = false) throws
+    private mutating func begin(at level: UInt32 = FeatureLevel.own, isAlsoFile: Bool = false) throws
         -> TaskID
     {
         var bootstrap = Bootstrap.founder
@@ -65,20 +65,18 @@ import Wire
     }
 
     @Test mutating func `an earlier level knows no untried login`() throws {
-        _ = try begin(at: FeatureLevel.untriedLogins - 1)
+        _ = try begin(at: 12)
         send(.untried, value: [2])
         #expect(versions == [2, nil])
     }
 
     @Test(arguments: [false, true])
-    mutating func `only an upgraded node gets both logins, and never for a file`(isAlsoFile: Bool) throws {
+    mutating func `a task's node gets both logins, but never for a file`(isAlsoFile: Bool) throws {
         let task = try begin(isAlsoFile: isAlsoFile)
         send(.untried, value: [2])
         let stored = SourceVersion(.secret(id), 1)
         #expect(fixture.store.untriedLogin(beside: stored, of: task, for: node) == (isAlsoFile ? nil : 2))
         #expect(fixture.store.untriedLogin(id, for: NodeID(high: 2, low: 0)) == nil)
-        describeNode(level: FeatureLevel.untriedLogins - 1)
-        #expect(fixture.store.untriedLogin(beside: stored, of: task, for: node) == nil)
     }
 
     @Test mutating func `the check names what it can't reach, and a refusal makes the untried login due`() throws {

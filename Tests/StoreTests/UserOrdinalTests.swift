@@ -39,9 +39,9 @@ extension StoreFixture {
     }
 
     @Test func `an earlier level gives the lowest ordinal, and an upgrade leaves those behind`() throws {
-        var fixture = StoreFixture { $0.cluster?.level = FeatureLevel.networks }
+        var fixture = StoreFixture { $0.cluster?.level = 7 }
         let before = try fixture.passingOrdinals(2)
-        fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.returns }))
+        fixture.run(.raiseLevel(RaiseLevel { $0.level = 8 }))
         let after = try fixture.passingOrdinals(2)
         #expect(before == [0, 0] && after == [6, 7])
     }

@@ -123,7 +123,7 @@ extension StoreFixture {
 
     @Test func `level 8 refuses what it lacks with the codes of its release`() {
         var (fixture, bootstrap) = (StoreFixture(clustered: false), Bootstrap.founder)
-        bootstrap.cluster?.level = FeatureLevel.returns
+        bootstrap.cluster?.level = 8
         fixture.run(.bootstrap(bootstrap))
         _ = fixture.secret("db")
         var verified = fixture.spec("web", [fixture.reference("db")])
