@@ -19,7 +19,7 @@ extension ReplicatedStore {
         guard entry.minLevel <= FeatureLevel.own else {
             throw .level(entry.index, needs: entry.minLevel, has: FeatureLevel.own)
         }
-        let context = ApplyContext(index: entry.index, time: time, level: entry.minLevel == 0 ? level : entry.minLevel)
+        let context = ApplyContext(index: entry.index, time: time, level: entry.statedLevel ?? level)
         return try transact(context) { (tx) throws(StoreError) in try EntryRules.apply(entry, &tx) }
     }
 

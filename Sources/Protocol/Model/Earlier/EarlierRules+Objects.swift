@@ -19,3 +19,8 @@ extension StoredTask {
     /// The old rules that the task keeps because of the `firstLevel` which it has copied from its service.
     package var earlier: EarlierRules { EarlierRules(level: firstLevel) }
 }
+
+extension Entry {
+    /// The level by whose rules the entry is applied; `nil`: it names none, and the cluster's level holds.
+    package var statedLevel: UInt32? { minLevel == 0 ? nil : minLevel }
+}

@@ -2,7 +2,7 @@ import Expectations
 import Foundation
 
 /// Checks that every test under `Tests/` has an expectation, and that no guard ends a test without one. Also checks
-/// that no statement under `Sources/` assigns several things.
+/// that no statement under `Sources/` assigns several things, and that only apply knows the earlier feature levels.
 ///
 /// Run in the package's root. Prints each finding with its file and line, and exits with 1 if there is one.
 @main
@@ -11,15 +11,18 @@ struct Main {
         let support = try files(under: "Tests/TestSupport")
         let targets = try FileManager.default.contentsOfDirectory(atPath: "Tests").filter { $0.hasSuffix("Tests") }
             .sorted().map { TestTarget(try files(under: "Tests/\($0)"), support: support) }
-        let packed = try texts(under: "Sources").flatMap(PackedAssignment.findings)
-        let findings = targets.flatMap(\.findings) + packed
+        let sources = try texts(under: "Sources")
+        let levels = LevelUse(declarations: try String(contentsOfFile: LevelUse.factsPath, encoding: .utf8))
+        let findings =
+            targets.flatMap(\.findings) + sources.flatMap(PackedAssignment.findings) + sources.flatMap(levels.findings)
         for finding in findings { print(finding) }
         guard findings.isEmpty else {
             print("expectations: \(findings.count) refused")
             exit(1)
         }
         print(
-            "expectations: each of \(targets.map(\.testCount).reduce(0, +)) tests has one, and no statement assigns several things"
+            "expectations: each of \(targets.map(\.testCount).reduce(0, +)) tests has one, no statement assigns several things, "
+                + "and only apply knows earlier levels"
         )
     }
 
