@@ -38,8 +38,9 @@ extension Command {
     /// The lowest level that a member needs to apply this command. Its entry carries this or the cluster's level,
     /// whichever is higher.
     ///
-    /// A leader proposes only `RaiseLevel` below `FeatureLevel.previous`, so a command which that level knows needs no more.
-    /// There is no `default`: a new command that got the lowest level by oversight would reach managers that can't read it.
+    /// A leader proposes only `RaiseLevel` below `FeatureLevel.previous`, so a command that this level knows needs
+    /// nothing more. There is no `default`: a new command that got the lowest level by oversight would reach managers
+    /// that can't read it.
     package var level: UInt32 {
         switch self {
         case .bootstrap(let bootstrap): bootstrap.cluster?.level ?? 0

@@ -20,8 +20,9 @@ struct Main {
             print("expectations: \(findings.count) refused")
             exit(1)
         }
+        let testCount = targets.map(\.testCount).reduce(0, +)
         print(
-            "expectations: each of \(targets.map(\.testCount).reduce(0, +)) tests has one, no statement assigns several things, "
+            "expectations: each of \(testCount) tests has one, no statement assigns several things, "
                 + "and only apply knows earlier levels"
         )
     }
