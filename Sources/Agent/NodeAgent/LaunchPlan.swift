@@ -73,12 +73,12 @@ struct LaunchPlan: Sendable {
             var keeping = VolumeKeeping()
             keeping.hasPeers = task.hasPeers
             keeping.places = task.places
-            keeping.handsOnAll = task.firstLevel >= FeatureLevel.places
+            keeping.handsOnAll = !task.earlier.dropsDisposableVolumes
             keeping.rules = task.volumeRules
             launch.keeping = keeping
         }
-        launch.usesEngineLogs = task.firstLevel >= FeatureLevel.engineLogs && launch.spec.logging == nil
-        launch.keepsSwarm = task.firstLevel < FeatureLevel.besideSwarm
+        launch.usesEngineLogs = !task.earlier.ignoresEngineLogs && launch.spec.logging == nil
+        launch.keepsSwarm = task.seesEngineSwarm || task.earlier.seesEngineSwarm
         launch.secretsDirectory = folders?.secrets
         launch.configsDirectory = folders?.configs
         launch.stateDirectory = options.folder(of: task.id)

@@ -30,6 +30,10 @@ enum LevelRules {
         if ends(\.lacksRemovals) { BackfillRules.beginEarlierRemovals(&tx) }
         if ends(\.expiresPermitsQuietly) { BackfillRules.endEarlierPermits(&tx) }
         if !after.lacksNodeNumbers { ConnectionRules.numberAllNodes(&tx) }
+        if ends(\.keepsOldObjects) {
+            EarlierObjectRules.recordFaults(&tx)
+            EarlierObjectRules.raiseFirstLevels(to: command.level, &tx)
+        }
         return tx.success(cluster.id)
     }
 }

@@ -81,6 +81,7 @@ enum TaskRules {
         task.serviceName = service.name
         task.userBase = service.userBase
         task.firstLevel = service.firstLevel
+        task.seesEngineSwarm = service.seesEngineSwarm
         task.userOrdinal = service.userOrdinal
         task.nodeID = .none
         task.frozen = []

@@ -243,6 +243,8 @@ extension EarlierRules {
 // MARK: - Below level 13
 
 extension EarlierRules {
+    /// A service of this level has some default that a new one lacks.
+    @inlinable package var hasOtherDefaults: Bool { level < 13 }
     /// A migration did not run again for secrets or configs that had changed since its last run.
     @inlinable package var ignoresOutdatedMigrations: Bool { level < 13 }
     /// A task did not record the names in its `/etc/hosts`.
@@ -293,4 +295,11 @@ extension EarlierRules {
     @inlinable package var lacksSignOn: Bool { level < 13 }
     /// A snapshot's file ended with a hash of its content.
     @inlinable package var hashesSnapshots: Bool { level < 13 }
+}
+
+// MARK: - Below level 14
+
+extension EarlierRules {
+    /// A service kept the defaults of the level that had created it, and old failures stayed mere texts.
+    @inlinable package var keepsOldObjects: Bool { level < 14 }
 }
