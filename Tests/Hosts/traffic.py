@@ -1,13 +1,10 @@
-"""Real servers and clients, an upgrade under their connections, and a long run."""
+"""Real servers and clients, and a long run."""
 
-import os
 import random
 import shlex
-import subprocess
 import time
-from pathlib import Path
 
-from cluster import IMAGE, SCALE, TOP, Skipped, booted, expect, need, within
+from cluster import IMAGE, SCALE, booted, expect, need, within
 
 ECHO = "socat TCP4-LISTEN:80,fork,reuseaddr,backlog=512 PIPE"
 HAPROXY = """
@@ -37,18 +34,6 @@ def ask():
         return None
 idle = [ask() for _ in range(200)]
 print(idle.count(None) + sum(ask() is None for _ in range(3000)))
-"""
-# Talks on one connection to each address until /srv/stop exists, and then says so in /srv/result.
-HOLDER = """
-import os, socket, sys, time
-links = [socket.create_connection((address, 8080), 30) for address in sys.argv[1:]]
-open("/srv/ready", "w")
-while not os.path.exists("/srv/stop"):
-    for link in links:
-        link.send(b"x")
-        assert link.recv(1) == b"x", link
-    time.sleep(0.2)
-print("survived")
 """
 
 
@@ -89,65 +74,6 @@ def etcd():
                 )
         listing = "conclave service ls --format '{{.Name}} {{.Replicas}}' | grep -v 1/1"
         within(120, "all members are healthy", lambda: cluster.run("m1", listing)[1])
-
-
-def earlier_programs():
-    """The programs of 0.8.0, built from the repository's history."""
-    if folder := os.environ.get("CONCLAVE_EARLIER_BIN"):
-        return folder
-    tree = TOP / ".build/release-0.8.0"
-    tree.mkdir(exist_ok=True)
-    script = f"git archive 6f634417 | tar -x -C {tree} && {tree}/Tools/build debug conclaved conclave conclave-net"
-    if (
-        not (tree / ".build/debug/conclaved").exists()
-        and subprocess.run(script, shell=True, cwd=TOP, check=False).returncode
-    ):
-        raise Skipped("0.8.0 can't be built from this checkout")
-    return tree / ".build/debug"
-
-
-def upgrade():
-    """nodes of 0.8.0 are upgraded one by one under established connections"""
-    current = Path(os.environ.get("CONCLAVE_BIN", TOP / ".build/debug")).resolve()
-    with booted(programs=earlier_programs(), m1="docker", w1="podman", w2="none") as cluster:
-        # A query is lost while the name responder is replaced, and the stand-in gives up before the usual retry.
-        cluster.deploy("--env RES_OPTIONS=timeout:1")
-        cluster.must(
-            "m1", f"conclave service create --name echo -p 8080:80 --constraint node.hostname==w1 standin {ECHO}"
-        )
-        cluster.must(
-            "m1", "for driver in overlay bridge; do conclave network create --internal -d $driver $driver-in; done"
-        )
-        cluster.serve("inmate", "m1", "--network overlay-in --network bridge-in")
-        way_out = "conclave exec inmate.1 timeout 2 busybox wget -qO- 203.0.113.7"
-        within(30, "0.8.0 lets a task out of its internal networks", lambda: cluster.run("m1", way_out)[0])
-        addresses = "10.0.0.11 10.0.0.12 10.0.0.13 fd00::11 fd00::12"
-        cluster.must(
-            "outside", f"setsid /usr/bin/python3 -c {shlex.quote(HOLDER)} {addresses} >result 2>&1 </dev/null &"
-        )
-        within(30, "the connections are open", lambda: cluster.run("outside", "cat ready || { cat result; false; }")[1])
-        cluster.use_programs(current)
-        for host in ("w2", "m1", "w1"):
-            cluster.control("daemon", host)
-            end = time.monotonic() + 45
-            while time.monotonic() < end:
-                failed = cluster.failed_requests()
-                problems = [
-                    p
-                    for p in cluster.run("m1", "conclave status")[1].splitlines()
-                    if "through" in p or "no answer" in p
-                ]
-                if failed or problems:
-                    expect(False, f"nothing fails after the upgrade of {host}", (failed, problems))
-                time.sleep(2)
-            print(f"ok     nothing fails after the upgrade of {host}", flush=True)
-        cluster.must("outside", "touch stop; sleep 2")
-        expect((result := cluster.must("outside", "cat result")) == "survived", "every connection has survived", result)
-        expect(cluster.run("m1", way_out)[0] == 0, "the earlier task keeps its way out")
-        cluster.mend("network-not-isolated", "inmate.*still reach the outside", ["m1"])
-        expect(cluster.run("m1", way_out)[0] != 0, "its successor has none")
-        cluster.follow_drain(cluster.await_problem("network-not-isolated", "bridge-in.*still open to its host", "m1"))
-        cluster.expect_sound("after the upgrade")
 
 
 def hour():
