@@ -203,41 +203,37 @@ struct ImageVolumesTests {
         #expect(try site.run("cat /app/node_modules/left-pad") == "2")
     }
 
-    /// The cluster begins with the programs in `CONCLAVE_EARLIER_BIN`, which should be those of 0.10.0. Without that, it
-    /// begins with this build at that release's level, where the same rules hand volumes on.
-    @Test func `an upgrade restarts no task and forgets no volume, and WordPress keeps its uploads from then on`()
-        throws
-    {
+    /// The cluster begins with the programs in `CONCLAVE_EARLIER_BIN`, which the soak gets from
+    /// `Tools/Support/previous-release`. Without that, it begins with this build at the level of 0.11.0.
+    @Test func `an upgrade restarts no task, and WordPress keeps the uploads that it had before`() throws {
         let earlier = ProcessInfo.processInfo.environment["CONCLAVE_EARLIER_BIN"]
-        let site = try Site("upgraded", order: "start-first", flags: ["--hold-level", "12"], programs: earlier)
+        let site = try Site("upgraded", order: "start-first", flags: ["--hold-level", "13"], programs: earlier)
         let rig = site.rig
         try buildWordPress(site, version: 1)
         try site.deploy("1")
-        for number in 1...4 {
-            if number > 1 { try site.rotate() }
-            try site.run("echo \(number) >/var/www/html/wp-content/upload\(number)")
-        }
+        try site.run("echo 1 >/var/www/html/wp-content/upload1")
+        try site.rotate()
+        try site.run("echo 2 >/var/www/html/wp-content/upload2")
         let uploads = "cat /var/www/html/wp-content/upload*"
-        try #require(try site.run(uploads) == "4")
-        let task = try rig.must(1, "conclave service ps -q site_app")
+        try #require(try site.run(uploads) == "1 2")
+        let tasks = "conclave service ps --format '{{.ID}} {{.ContainerID}}' site_app | head -n 1"
+        let task = try rig.must(1, tasks)
+
         try rig.usePrograms(in: productsFolder.path)
         try rig.control("daemon", ["m1"])
-        try rig.waitFor(1, "conclave problem ls --format json | grep 'volume-left-behind'")
-        #expect(try rig.must(1, "conclave service ps -q site_app") == task)
-        #expect(try site.problems().contains("warning"))
+        try rig.waitFor(1, "test $(conclave status --format '{{.Level}}') -gt 13 && conclave exec site_app.1 true")
+        #expect(try rig.must(1, tasks) == task)
         try site.rotate()
-        #expect(try site.run(uploads) == "4")
+        #expect(try site.run(uploads) == "1 2")
+        #expect(try site.problems() == "")
 
-        // Each has got a record at its engine, so the node's own list is no longer needed.
-        let home = rig.cluster.folder("m1").path
+        // The volume has a record at its engine, so the node's own list is not needed to find it.
         try rig.control("kill", ["m1"])
-        try rig.must(1, "rm \(home)/state/unnamed-volumes")
+        try rig.must(1, "rm \(rig.cluster.folder("m1").path)/state/unnamed-volumes")
         try rig.control("daemon", ["m1"])
         try rig.waitFor(1, "conclave status --local && conclave exec site_app.1 true")
         try site.rotate()
-        #expect(try site.run(uploads) == "4")
-        #expect(try rig.must(1, "conclave volume ls --no-trunc | grep -c 'unnamed: /var/www/html'") == "4\n")
-        #expect(
-            try rig.must(1, "cat \(home)/engine/root/volumes/*/_data/wp-content/upload* | sort | xargs") == "1 2 3 4\n")
+        #expect(try site.run(uploads) == "1 2")
+        #expect(try rig.must(1, "conclave volume ls --no-trunc | grep -c 'unnamed: /var/www/html'") == "1\n")
     }
 }
