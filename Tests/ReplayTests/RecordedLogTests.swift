@@ -38,7 +38,7 @@ import Testing
     }
 
     @Test func `every release since 0.6.0 has recordings`() {
-        let frozen = Recording.releases(with: "interface.txt")
+        let frozen = Recording.releases(with: "listing.txt").filter { $0 != "level-1" }
         let recorded = Set(frozen.drop { $0 != "0.6.0" })
         #expect(recorded.count >= 5)
         #expect(recorded.subtracting(Recording.releases(with: "logs/unit-tests.xz")) == [])
