@@ -48,22 +48,6 @@ import Wire
         #expect(reports.map(\.failure?.message) == ["it is down"] && bench.hasEnded(asker) && bench.isCoreEmpty)
     }
 
-    @Test func `a survey is refused for a node of an earlier release, which would never answer`() throws {
-        let node = try #require(bench.manager.sessions.keys.first)
-        let asker = bench.open(.survey(SurveyEngine { $0.nodeID = node }))
-        let surveys: [EngineSurvey] = bench.bodies(.engineSurvey, on: asker)
-        #expect(surveys.map(\.failure?.code) == [.unimplemented] && bench.hasEnded(asker) && bench.isCoreEmpty)
-    }
-
-    @Test func `a tool and a question about the last output are refused for a node of an earlier release`() {
-        bench.manager.commit(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
-        let copy = bench.open(.exec(ExecStart { ($0.task, $0.tool) = ("web.1", .pack) }))
-        let answers: [LastOutput] = bench.bodies(
-            .lastOutput, on: bench.open(.lastOutput(GetLastOutput { $0.task = "web.1" })))
-        #expect(bench.exit(on: copy)?.failure?.code == .conflict && answers.map(\.failure?.code) == [.conflict])
-        #expect(bench.legs.isEmpty && bench.isCoreEmpty)
-    }
-
     @Test func `a service's name means its task only while it has one`() throws {
         let (_, leg) = try bench.join(.program(in: "web"))
         #expect((bench.bodies(.execStart, on: leg) as [ExecStart]).map(\.taskID) == bench.tasks)

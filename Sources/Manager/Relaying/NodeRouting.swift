@@ -14,7 +14,6 @@ extension CheckPaths {
             throw Failure(.invalid, "at most \(Self.mostPeers) nodes can be checked together")
         }
         let (node, session) = try view.reachNode(nodeID)
-        guard node.knowsPaths else { throw Failure(.unimplemented, "its conclaved is older than 0.9.0") }
         if let why = node.lackOfNetworks(needsTunnel: store.nodes.count > 1) {
             throw Failure(.unavailable, why, try: "conclaved diagnose on that host")
         }
@@ -28,10 +27,7 @@ extension CheckPaths {
 extension SurveyEngine {
     /// - Returns: the channel of the node's session.
     mutating func route(_ view: some ManagerView) throws(Failure) -> ChannelID {
-        let (node, session) = try view.reachNode(nodeID)
-        guard node.description?.level ?? 0 >= FeatureLevel.surveys else {
-            throw Failure(.unimplemented, "its conclaved is older than 0.10.0")
-        }
+        let (_, session) = try view.reachNode(nodeID)
         isRouted = true
         return session
     }

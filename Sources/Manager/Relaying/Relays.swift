@@ -149,7 +149,6 @@ extension Relays {
     private mutating func routePending(_ asker: StreamAddress, _ view: some ManagerView) {
         guard let relay = pending[asker] else { return }
         do throws(Failure) {
-            try relay.opening.kind.checkLevel(view.store.level)
             if view.isLeading { return try routeToTask(relay.opening, asker, view) }
             // One hop only: another manager looks for the leader itself.
             guard relay.isClient, view.now < relay.deadline else {
@@ -176,7 +175,7 @@ extension Relays {
         case .exec(var start):
             session = try start.route(view)
             pending[asker]?.opening = .exec(start)
-            if view.store.level >= FeatureLevel.audit { effects.append(.recordExec(start.record, by: start.actor)) }
+            effects.append(.recordExec(start.record, by: start.actor))
         case .lastOutput(var request):
             session = try request.route(view)
             pending[asker]?.opening = .lastOutput(request)

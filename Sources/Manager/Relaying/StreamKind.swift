@@ -30,20 +30,6 @@ package enum StreamKind: Sendable {
     /// The noun for the stream's other end.
     var target: String { self == .paths || self == .survey ? "node" : "task" }
 
-    /// - Throws: `unimplemented` if the leader may be of a version that would never answer.
-    func checkLevel(_ level: UInt32) throws(Failure) {
-        if self == .survey, level < FeatureLevel.surveys {
-            throw Failure(.unimplemented, "no engine can be surveyed before all managers run 0.10.0")
-        }
-        if self == .lastOutput, level < FeatureLevel.taskTools {
-            throw Failure(.unimplemented, "not all managers run 0.10.0 yet")
-        }
-        guard self == .paths, level < FeatureLevel.paths else { return }
-        throw Failure(
-            .unimplemented, "the paths can't be checked before all managers run 0.9.0",
-            try: "conclave network check --local")
-    }
-
     /// Whether the asker may send this type after the stream's first frame.
     func isInput(_ type: FrameType) -> Bool {
         switch self {

@@ -26,8 +26,6 @@ extension ExecStart {
 
     mutating func route(_ view: some ManagerView) throws(Failure) -> ChannelID {
         let (found, session) = try view.reachTask(task) { attaches ? $0.state == .ready : $0.hasProgram }
-        if attaches { try view.requireLevel(FeatureLevel.migrations, atNodeOf: found) }
-        if tool != .unspecified { try view.requireLevel(FeatureLevel.taskTools, atNodeOf: found) }
         taskID = found.id
         return session
     }
@@ -55,7 +53,6 @@ extension ExecStart {
 extension GetLastOutput {
     mutating func route(_ view: some ManagerView) throws(Failure) -> ChannelID {
         let (found, session) = try view.reachTask(task) { _ in true }
-        try view.requireLevel(FeatureLevel.taskTools, atNodeOf: found)
         taskID = found.id
         return session
     }
@@ -93,11 +90,5 @@ extension ManagerView {
             throw Failure(.conflict, "task \(reference) is not running", try: Service.causeCommand(task.serviceName))
         }
         return (task, session)
-    }
-
-    fileprivate func requireLevel(_ level: UInt32, atNodeOf task: StoredTask) throws(Failure) {
-        guard store.node(task.nodeID)?.description?.level ?? 0 < level else { return }
-        throw Failure(
-            .conflict, "the node of task \(task.name) is of an earlier release", try: "upgrade Conclave there")
     }
 }
