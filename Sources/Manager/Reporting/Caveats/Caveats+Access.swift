@@ -93,12 +93,6 @@ extension Caveats {
             !$0.isEmpty && store.allowances[$0] == nil && store.services(in: $0).isEmpty
         }
         lines += unknown.sorted().map { "there is no stack \($0) yet" }
-        let old = deploying.isEmpty ? [] : store.allNodes.filter { $0.hasRegistered && !$0.knowsPaths }
-        if !old.isEmpty {
-            lines.append(
-                "\(Names.list(old.map(store.shownName))) can't report volumes until upgraded, so a stack could use one there "
-                    + "that has its prefix and leads to the host")
-        }
         if let service = try? store.findService(change.service), !change.service.isEmpty {
             lines.append(
                 "only new tasks of \(service.name) on managers act as this user; "
@@ -127,10 +121,6 @@ extension Caveats {
             return "there is no network \(name) yet; the stack may create it, but if anybody else does, allow it again"
         case .volume where store.leadsElsewhere(Wildcard(allowance.value)):
             return "a node has volume \(name) with a driver or options, so the stack gets whatever those lead to"
-        case .bind:
-            let old = store.allNodes.filter { $0.hasRegistered && $0.description?.places == nil }
-            guard !old.isEmpty else { return nil }
-            return "\(Names.list(old.map(store.shownName))) can't check the links in a mounted path until upgraded"
         default: return nil
         }
     }

@@ -13,7 +13,6 @@ extension Caveats {
     /// Warnings about the labels `swarm.cronjob.*` of the specs that a command has stored, and about a swarm-cronjob
     /// that would run the same jobs a second time.
     func jobCaveats(of changes: [Change]) -> [String] {
-        guard store.level >= FeatureLevel.networks else { return [] }
         var seen: Set<ServiceID> = []
         let changed = changes.compactMap { change -> ServiceSpec? in
             guard case .service(let id) = change.object, let service = store.services[id],

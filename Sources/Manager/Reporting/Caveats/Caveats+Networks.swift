@@ -33,8 +33,8 @@ extension Caveats {
         let why = store.networkReach.reasonToStayLocal(spec)
         // On a single host a bridge is sufficient, so no warning is needed.
         guard spec.driver != "bridge", store.nodes.count > 1 else { return lines }
-        let first = store.level >= FeatureLevel.moves ? "stop its other containers" : "remove it"
-        let advice = owner == nil ? "" : "; \(first) there, then run: conclave network move \(network.name)"
+        let advice =
+            owner == nil ? "" : "; stop its other containers there, then run: conclave network move \(network.name)"
         return lines + [
             why.map { "the services of network \(network.name) find each other only on the same node: \($0)\(advice)" }
                 ?? ProblemFinder.localNetwork(network).warning

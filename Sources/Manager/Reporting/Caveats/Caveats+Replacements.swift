@@ -10,8 +10,7 @@ import Store
 extension Caveats {
     /// A line for each migration that runs again, and whose secrets or configs were changed before this command.
     func repeatedMigrationCaveats(of changes: [Change]) -> [String] {
-        guard store.level >= FeatureLevel.outdatedMigrations else { return [] }
-        return changes.compactMap { change in
+        changes.compactMap { change in
             guard case .service(let id) = change.object, let migration = store.services[id],
                 migration.meta?.specRevision == change.index, migration.spec?.runsOnce == true,
                 let run = MigrationRun(of: id, in: store), !run.isLatest(of: migration)

@@ -13,7 +13,6 @@ import Wire
 
 extension Caveats {
     func volumeCaveats(_ service: Service) -> [String] {
-        guard store.level >= FeatureLevel.volumes else { return [] }
         let finder = VolumeFinder(store, for: service)
         let slots = store.dataPlaces.slotData(of: service)
         let own = slots.flatMap(\.ownPlaces).filter { !store.dataPlaces.isRemote($0) }

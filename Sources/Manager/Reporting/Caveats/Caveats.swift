@@ -66,10 +66,8 @@ package struct Caveats {
     }
 
     private func grantCaveats(_ grant: Service) -> [String] {
-        let members = store.allNodes.filter(GrantNodes(grant).includes)
-        guard !members.isEmpty else { return ["no node is in \(grant.workload) at present"] }
-        let old = members.filter { ($0.description?.level ?? .max) < FeatureLevel.consumers }
-        return old.isEmpty ? [] : ["\(Names.list(old.map(store.shownName))) can't hold grants until upgraded"]
+        let hasMembers = store.allNodes.contains(where: GrantNodes(grant).includes)
+        return hasMembers ? [] : ["no node is in \(grant.workload) at present"]
     }
 
     private func stopCaveat(_ service: Service) -> String? {
@@ -144,7 +142,7 @@ package struct Caveats {
         return
             "on \(Names.list(blind.map(store.shownName))), the verify of service \(service.name) finds new files only in "
             + "$CONCLAVE_SECRETS and $CONCLAVE_CONFIGS before the task sees them; at their usual paths that needs "
-            + "Linux 5.12, conclaved 0.4.0, and for containers a runtime such as runc or crun"
+            + "Linux 5.12, and for containers a runtime such as runc or crun"
     }
 
     /// Warns if a deploy changes a service together with files that it verifies. Its new tasks can't verify the files
@@ -183,12 +181,10 @@ package struct Caveats {
                     "a program that does not read its file again keeps the old value, which expires"
                 } else if let end = secret[version: step.from]?.obtained?.expires.unlessZero {
                     "a program that does not read its file again loses its login on \(end.wholeSecondsText)"
-                } else if store.level >= FeatureLevel.sets && rollout.spec?.keepsForUnnotified != false {
+                } else if rollout.spec?.keepsForUnnotified != false {
                     "the old credential stays valid until those tasks are restarted; with --overlap it is retired anyway"
                 } else {
-                    store.level >= FeatureLevel.logins
-                        ? "the old credential stays until each task has opened the new file, as far as its node can tell"
-                        : "a program that does not read its file again loses its login when the old credential is retired"
+                    "the old credential stays until each task has opened the new file, as far as its node can tell"
                 }
             return "no on-change action notifies \(noun) \(Names.list(names)) "
                 + "of the new \(step.name): \(fate)"

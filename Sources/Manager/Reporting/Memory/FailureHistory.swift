@@ -53,7 +53,7 @@ package struct FailureHistory {
         else { return }
         let revision = service.meta?.specRevision ?? .zero
         var record = records[service.id].flatMap { $0.revision == revision ? $0 : nil } ?? Record(revision: revision)
-        let isForMemory = fault.reason == .outOfMemory || EarlierTexts.isOutOfMemory(fault)
+        let isForMemory = fault.reason == .outOfMemory
         record.failures = record.failures.suffix(Self.mostFailures - 1) + [(now, isForMemory)]
         // The fault's own words may be an engine's, so only its kind is kept.
         record.latest =

@@ -17,13 +17,13 @@ extension ProblemFinder {
     /// Reports that the last scheduled backup has failed, or else that none has succeeded for twice the shortest
     /// interval of any manager.
     ///
-    /// A recorded failure no longer counts once no manager has a schedule. A manager of an earlier release does not
-    /// report its schedule, so it is assumed to have one.
+    /// A recorded failure no longer counts once no manager has a schedule. A manager that has not described itself
+    /// yet is assumed to have one.
     private var failedOrOverdueBackup: Problem? {
         guard let record = store.cluster?.backups else { return nil }
         let managers = store.memberRows
         let scheduling = managers.filter { $0.description?.backupSeconds ?? 0 > 0 }
-        let isSchedulePossible = managers.contains { $0.description?.level ?? 0 < FeatureLevel.slowFaults }
+        let isSchedulePossible = managers.contains { $0.description == nil }
         let last =
             record.stored == .zero ? "none has ever succeeded" : "the last is from \(record.stored.wholeSecondsText)"
         if record.failed != .zero, !scheduling.isEmpty || isSchedulePossible {

@@ -12,7 +12,6 @@ import Store
 extension ProblemFinder {
     /// Local networks that could span the nodes, and nodes that lack what the services need.
     var networkProblems: [Problem] {
-        guard store.level >= FeatureLevel.networks else { return [] }
         let local =
             store.networks.values.filter { $0.isLocal && store.isNamedByServices($0.name) } + store.unstoredNetworks
         let movable = local.filter { store.networkReach.reasonToStayLocal($0.spec ?? NetworkSpec()) == nil }
@@ -24,8 +23,7 @@ extension ProblemFinder {
     /// Whether a stack's tasks run on several nodes, while their network stays local only because a container engine
     /// has a network of that name. That happens when a stack is deployed beside its earlier Compose project.
     private func splitsItsStack(_ network: Network) -> Bool {
-        guard store.level >= FeatureLevel.moves, let stack = network.meta?.stack, !stack.isEmpty,
-            let spec = network.spec,
+        guard let stack = network.meta?.stack, !stack.isEmpty, let spec = network.spec,
             store.networkReach.reasonToStayLocal(spec) != nil,
             store.networkReach.reasonToStayLocal(spec, leavingEngine: true) == nil
         else { return false }

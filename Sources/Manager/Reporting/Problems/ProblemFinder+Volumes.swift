@@ -12,7 +12,6 @@ extension ProblemFinder {
     /// All problems with the service's data. A task that waits for its volume is not among them: it is reported as a
     /// service below its replicas, with the volume as the reason.
     func volumeProblems(of service: Service) -> [Problem] {
-        guard store.level >= FeatureLevel.volumes else { return [] }
         let volumes = store.dataPlaces.slotData(of: service).flatMap(\.ownPlaces).filter {
             !store.dataPlaces.isRemote($0)
         }

@@ -127,27 +127,15 @@ extension ProblemFinder {
         )
     }
 
-    /// Reports a grant with a failed folder, and one with nodes whose release is too old to hold a folder.
+    /// Reports a grant with a failed folder.
     private func problems(ofGrant grant: Service) -> [Problem] {
-        var found: [Problem] = []
         let failed = store.tasks(of: grant.id).filter { $0.failureStart != nil }
-        if let task = failed.last {
-            let words = "a folder of \(grant.workload) has failed on \(store.node(task.nodeID)?.name ?? ""): "
-            found.append(
-                Problem(
-                    .grantFolderFailed, ProblemObject(grant), since: failed.compactMap(\.failureStart).min() ?? .zero,
-                    (task.status?.fault ?? Fault()).prefixed(words), try: "conclave grant ps \(grant.workload.name)"))
-        }
-        let members = GrantNodes(grant)
-        let old = store.nodes.compactMap { _, node in
-            (node.description?.level ?? .max) < FeatureLevel.consumers && members.includes(node)
-                ? store.shownName(node) : nil
-        }
-        guard !old.isEmpty else { return found }
-        return found + [
+        guard let task = failed.last else { return [] }
+        let words = "a folder of \(grant.workload) has failed on \(store.node(task.nodeID)?.name ?? ""): "
+        return [
             Problem(
-                .grantNeedsUpgrade, ProblemObject(grant), since: grant.meta?.created ?? .zero,
-                "\(Names.list(old)) can't hold \(grant.workload) until upgraded", try: "upgrade Conclave there")
+                .grantFolderFailed, ProblemObject(grant), since: failed.compactMap(\.failureStart).min() ?? .zero,
+                (task.status?.fault ?? Fault()).prefixed(words), try: "conclave grant ps \(grant.workload.name)")
         ]
     }
 
