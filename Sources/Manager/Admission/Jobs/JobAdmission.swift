@@ -24,7 +24,6 @@ package struct JobAdmission {
     ///
     /// - Throws: `invalid`, naming the service and the setting.
     package func admitCommand(_ command: Command) throws(Failure) -> Command {
-        guard store.level >= FeatureLevel.networks else { return command }
         if case .updateService(let update) = command, Self.isScaling(store.service(update.id)?.spec, to: update.spec) {
             return command
         }

@@ -79,10 +79,6 @@ package struct RotationAdmission {
     )
         throws(Failure) -> VersionChange?
     {
-        let concernsTokens = spec?.driver?.tokenAudience != nil || Secret { $0.spec = spec }.isTokenIssuer
-        if concernsTokens, store.level < FeatureLevel.identityTokens, spec?.driver != store.secret(id)?.spec?.driver {
-            throw Failure(.unimplemented, "identity tokens need all managers to be upgraded", try: "conclave status")
-        }
         if let name = spec?.driver?.name, name != store.secret(id)?.spec?.driver?.name {
             try RotationSpecRules.checkDriverName(name)
             if let why = absence(name) {

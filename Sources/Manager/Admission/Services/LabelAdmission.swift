@@ -30,35 +30,24 @@ package struct LabelAdmission {
         let hasHold = spec.milliseconds(inLabel: Handover.label) != nil
         let hasPaths = DisposablePaths.paths(in: spec.labels[DisposablePaths.label]).allSatisfy(DisposablePaths.isValid)
         let labels = [
-            (DockerAPILevel.label, level != nil, "discover, engine or default", FeatureLevel.gateway),
-            (ServiceSpec.drainLabel, hasDrain, "a duration from 0s to 1h, such as 20s", FeatureLevel.gateway),
-            (Handover.label, hasHold, "a duration from 0s to 1h, such as 20s", FeatureLevel.handovers),
-            (VolumePolicy.label, policy != nil, "wait or move", FeatureLevel.volumes),
-            (DisposablePaths.label, hasPaths, DisposablePaths.example, FeatureLevel.keptData),
+            (DockerAPILevel.label, level != nil, "discover, engine or default"),
+            (ServiceSpec.drainLabel, hasDrain, "a duration from 0s to 1h, such as 20s"),
+            (Handover.label, hasHold, "a duration from 0s to 1h, such as 20s"),
+            (VolumePolicy.label, policy != nil, "wait or move"),
+            (DisposablePaths.label, hasPaths, DisposablePaths.example),
         ]
         let heldLabels = held?.labels ?? StringMap()
-        for (key, isValid, advice, needed) in labels {
+        for (key, isValid, advice) in labels where !isValid {
             guard let text = spec.labels[key], text != heldLabels[key] else { continue }
-            guard isValid else {
-                throw Failure(.invalid, "service \(spec.name): the label \(key) can't be \(text.quoted)", try: advice)
-            }
-            try checkLevel(needed, of: "service \(spec.name): the label \(key)")
+            throw Failure(.invalid, "service \(spec.name): the label \(key) can't be \(text.quoted)", try: advice)
         }
-        if let level, store.level >= FeatureLevel.gateway { spec.task?.dockerAPI = level }
+        if let level { spec.task?.dockerAPI = level }
         if let task = spec.task, task.dockerAPI != .unspecified {
-            try checkLevel(FeatureLevel.gateway, of: "service \(spec.name): docker-api")
             guard task.dockerAPI == .discover || task.dockerAPI == .engine else {
                 throw Failure(
                     .invalid, "service \(spec.name): unknown level of Docker's API", try: "discover, engine or default")
             }
         }
         return spec
-    }
-
-    private func checkLevel(_ needed: UInt32, of setting: String) throws(Failure) {
-        guard store.level < needed else { return }
-        throw Failure(
-            .unimplemented, "\(setting) needs level \(needed)", why: "not every manager offers it yet",
-            try: "conclave status shows each manager's version and level")
     }
 }
