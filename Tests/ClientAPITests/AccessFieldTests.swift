@@ -292,7 +292,7 @@ import Wire
     }
 
     /// From level 12 on, nodes check the links in such a path.
-    @Test(arguments: [FeatureLevel.users, FeatureLevel.leavers])
+    @Test(arguments: [11, FeatureLevel.own])
     func `no path is allowed in the system's folders, or below a writable one that no node checks`(level: UInt32) throws
     {
         let team = try Team(level: level)
@@ -300,8 +300,8 @@ import Wire
             "mail", Allowance(.bind, "/srv/mail"), Allowance(.bind, "/srv/open:ro"),
             Allowance(.bind, "/srv/s/{{.Task.Slot}}"))
         let nested = ["/srv/mail/in:ro", "/srv", "/srv/s/1/x"]
-        for path in level < FeatureLevel.leavers ? [] : nested { try team.allow("shop", Allowance(.bind, path)) }
-        for path in (level < FeatureLevel.leavers ? nested : []) + ["/etc/ssl:ro", "/", "srv", "/srv/a/../mail/x"] {
+        for path in level < 12 ? [] : nested { try team.allow("shop", Allowance(.bind, path)) }
+        for path in (level < 12 ? nested : []) + ["/etc/ssl:ro", "/", "srv", "/srv/a/../mail/x"] {
             #expect(throws: Failure.self, "\(path)") { try team.allow("shop", Allowance(.bind, path)) }
         }
         try team.allow(

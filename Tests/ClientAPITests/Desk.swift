@@ -14,6 +14,7 @@ struct Desk {
     init() {
         var cluster = Cluster()
         cluster.id = ClusterID(high: 1, low: 1)
+        cluster.level = FeatureLevel.own
         var bootstrap = Bootstrap()
         bootstrap.cluster = cluster
         bootstrap.node = Self.node(1, "m1", .manager)

@@ -185,7 +185,7 @@ import Wire
         }
         #expect(team.refusal(.service(spec)) == nil)
         #expect(team.store.task(try team.startTask(of: spec.name)).flatMap(team.store.bindGuards.bindGuard) == nil)
-        #expect(try Team(level: FeatureLevel.users).refusal(.service(spec))?.code == .denied)
+        #expect(try Team(level: 11).refusal(.service(spec))?.code == .denied)
     }
 
     @Test func `a proxy's socket leads to --discover, and any other to an explained --root`() throws {

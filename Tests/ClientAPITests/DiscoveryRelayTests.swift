@@ -29,11 +29,11 @@ import Wire
 
     @discardableResult
     private func ask(
-        _ operation: Operation = .listTasks(ListTasks()), task: UInt64 = 1, level: UInt32? = FeatureLevel.own
+        _ operation: Operation = .listTasks(ListTasks()), task: UInt64 = 1, hasSession: Bool = true
     ) -> [FailureCode?] {
         client.stream += 1
         let request = Request { ($0.operation, $0.task) = (operation, TaskID(high: task, low: 0)) }
-        return step(.asked(request, on: client, leaderLevel: level)).map(\.failure?.code)
+        return step(.asked(request, on: client, hasSession: hasSession)).map(\.failure?.code)
     }
 
     /// Answers with a page of one task.
@@ -46,9 +46,8 @@ import Wire
         return step(.replied(page, on: upstream, isLast: true, isUnread: false))
     }
 
-    @Test func `nothing is sent without a leader, or to one that would answer uncut`() {
-        #expect(ask(level: nil) == [.unavailable])
-        #expect(ask(level: FeatureLevel.gateway - 1) == [.unavailable])
+    @Test func `nothing is sent without a leader`() {
+        #expect(ask(hasSession: false) == [.unavailable])
         #expect(forwarded == [])
     }
 

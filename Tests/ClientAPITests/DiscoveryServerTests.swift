@@ -140,7 +140,7 @@ import Wire
         #expect(ask(.listTasks(ListTasks())).flatMap(\.taskStates) == [.running, .unspecified, .running])
     }
 
-    @Test func `a label sets the level, and a wrong or early one is refused`() throws {
+    @Test func `a label sets the level, and a wrong one is refused`() throws {
         func admit(_ key: String, _ value: String, _ store: ReplicatedStore) throws -> DockerAPILevel? {
             var spec = Self.spec("new")
             spec.labels[key] = value
@@ -151,7 +151,6 @@ import Wire
         #expect(try admit("conclave.docker-api", "discover", store) == .discover)
         #expect(try admit("conclave.drain", "1h", store) == .unspecified)
         #expect(throws: Failure.self) { try admit("conclave.docker-api", "discovr", store) }
-        #expect(throws: Failure.self) { try admit("conclave.docker-api", "discover", ReplicatedStore()) }
         for wrong in ["20", "-1s", "61m"] {
             #expect(throws: Failure.self) { try admit("conclave.drain", wrong, store) }
         }

@@ -256,9 +256,6 @@ import Wire
         #expect(team.refusal(.token(for: "shop_api", audience: "a b"), as: nil)?.code == .invalid)
         try team.must(.deleteSecret(.named(issuer)))
         #expect(team.refusal(.token(for: "shop_api"))?.message == Failure.noTokenIssuer.message)
-
-        let earlier = try Team(level: FeatureLevel.identityTokens - 1)
-        #expect(earlier.refusal(.issuer(), as: nil)?.code == .unimplemented)
     }
 
     @Test func `no part of a subject can pose as another`() {

@@ -7,7 +7,6 @@ import Wire
 
 extension Desk {
     fileprivate mutating func putJob(_ name: String, replicas: UInt64, _ job: JobSpec?) throws {
-        apply(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
         var spec = ServiceSpec { ($0.name, $0.job) = (name, job) }
         spec.replicated = ReplicatedMode { $0.replicas = replicas }
         spec.task = TaskSpec { $0.program = ProgramSpec { $0.command = ["/bin/true"] } }

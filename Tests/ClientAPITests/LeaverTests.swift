@@ -245,7 +245,7 @@ import Wire
 
     @Test func `the upgrade finds the drivers of users who were removed before it, and their stacks' old logs`() throws
     {
-        let team = try Team(level: FeatureLevel.users)
+        let team = try Team(level: 11)
         try team.must(.secret("token"))
         try team.allow("shop", Allowance(.driver, "postgres"), Allowance(.secret, "token"))
         try team.must(Self.login(), as: "ann")
@@ -253,7 +253,7 @@ import Wire
         try team.must(.update(Team.spec("shop_web")))
         try team.removeUser("ann")
         #expect(try team.problems(.driverHeld).isEmpty && team.readers(of: "shop_key")["lou"] == nil)
-        team.bench.manager.commit(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.leavers }))
+        team.bench.manager.commit(.raiseLevel(RaiseLevel { $0.level = 12 }))
         #expect(try team.problems(.driverHeld).count == 1 && team.readers(of: "shop_key")["lou"] != nil)
         #expect(team.problems(.accessRemains).first?.sentence.contains("driver shop_login") == true)
     }

@@ -92,27 +92,4 @@ import Wire
         ]
         #expect(try operations { $0.actsOnDaemon } == expected)
     }
-
-    @Test func `a request needs a higher level only for the fields of that level`() throws {
-        let ofUsers = ["list_users", "change_user", "list_stacks", "change_allowances", "list_readers", "log_in"]
-        let ofVolumes = ["list_volumes", "change_volume", "declare_lost"]
-        let ofNetworks: Set = ["put_network", "delete_network", "convert_network", "list_networks"]
-        #expect(
-            try operations { $0.operation?.level ?? 0 > FeatureLevel.lowest }
-                == ofNetworks.union(
-                    ofUsers + ofVolumes + [
-                        "list_grants", "delete_grant", "roll_back_stack", "steer_stack", "report_secrets",
-                    ])
-        )
-        let retire = ReplaceSecret { $0.change = VersionChange { $0.retire = true } }
-        let spec = ServiceSpec { $0.task = TaskSpec { $0.program = ProgramSpec { $0.reaction = Reaction() } } }
-        let put = PutService { $0.spec = spec }
-        let newer: [Operation] = [
-            .replaceSecret(retire), .previewChange(PreviewChange { $0.secret = retire }),
-            .replaceConfig(ReplaceConfig { $0.change = VersionChange { $0.along = [SourceVersion()] } }),
-            .putService(put), .putPiece(PutPiece { $0.piece = .service(put) }),
-            .replaceService(ReplaceService { $0.spec = spec }), .changeCluster(ChangeCluster { $0.compromised = "w" }),
-        ]
-        for operation in newer { #expect(operation.level == FeatureLevel.sets) }
-    }
 }

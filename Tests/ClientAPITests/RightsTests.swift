@@ -43,9 +43,8 @@ import Wire
         for operation in deploying { #expect(users(who: operation) == ["ann"], "\(operation)") }
     }
 
-    @Test func `a stopped stack shows as such to a viewer, and a cluster below level 13 refuses to stop one`() throws {
+    @Test func `a stopped stack shows as such to a viewer`() throws {
         let stop = Operation.steerStack(SteerStack { ($0.stack, $0.action) = ("shop", .stop) })
-        #expect(#expect(throws: Failure.self) { try stop.checkLevel(12) }?.why.contains("level 13") == true)
         try team.must(stop)
         let shown = ShownService { $0.service = team.store.service(named: "shop_web") }
         #expect(shown.viewed(.states).service?.isStopped == true)

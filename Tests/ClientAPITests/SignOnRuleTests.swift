@@ -172,14 +172,12 @@ import Wire
         #expect(team.refusal(Self.change { $0.invitation = lasting }, as: nil)?.code == .invalid)
     }
 
-    @Test func `a demand needs an issuer with TLS, a client, and a cluster of its level`() throws {
+    @Test func `a demand needs an issuer with TLS, and a client`() throws {
         let edits: [(inout SignOn) -> Void] = [
             { $0.provider = nil }, { $0.provider?.issuer = "http://id.example" }, { $0.provider?.clientID = "" },
             { $0.provider?.clientSecret = "a\nb" }, { $0.group = "a\nb" },
         ]
         for edit in edits { #expect(team.refusal(Self.demand(invitation: 2, edit), as: nil)?.code == .invalid) }
-        let earlier = try Team(level: FeatureLevel.signOn - 1)
-        #expect(earlier.refusal(Self.demand(invitation: 2), as: nil)?.code == .unimplemented)
     }
 
     @Test func `apply refuses a sign-in that a new demand has overtaken`() throws {

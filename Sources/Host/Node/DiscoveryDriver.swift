@@ -24,8 +24,7 @@ final class DiscoveryDriver {
     func relayRequest(_ request: Request, on stream: UInt32, from client: ChannelEnd) {
         guard client.isOpen else { return }
         clients[client.number] = client
-        let level = session.map { ($0 as? Peer)?.parameters.level ?? FeatureLevel.own }
-        stepRelay(.asked(request, on: client.streamAddress(stream), leaderLevel: level))
+        stepRelay(.asked(request, on: client.streamAddress(stream), hasSession: session != nil))
     }
 
     /// `false`: the frame answers no task's request.

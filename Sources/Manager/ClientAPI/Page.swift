@@ -18,7 +18,7 @@ struct Page {
     /// Where the next page begins; none: this is the last.
     private(set) var next = PageID.none
 
-    /// - Parameter start: `.none` for the whole list: an older manager would mistake one page for all of it.
+    /// - Parameter start: `.none` for the whole list.
     init(_ start: PageID) {
         self.start = start
         room = start == .none ? .max : Self.bytes

@@ -43,12 +43,12 @@ extension RequestPlanner {
     }
 
     func plan(_ change: ChangeVolume) throws(Failure) -> Planned {
-        let isPath = PlaceName(change.volume).isPath && store.level >= FeatureLevel.places
+        let isPath = PlaceName(change.volume).isPath
         guard isPath || Names.isVolume(change.volume) else {
             throw Failure(.invalid, "\(change.volume.quoted) is not the name of a volume", try: "conclave volume ls")
         }
         var command = MoveVolume { $0.volume = isPath ? PlaceName.normalised(path: change.volume) : change.volume }
-        command.acceptsEmpty = change.acceptsEmpty && store.level >= FeatureLevel.keptData
+        command.acceptsEmpty = change.acceptsEmpty
         guard !change.node.isEmpty else {
             guard change.acceptsEmpty else {
                 throw Failure(

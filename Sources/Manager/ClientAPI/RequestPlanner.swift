@@ -86,7 +86,7 @@ extension RequestPlanner {
         case .deleteSecret(let delete):
             var command = RemoveSecret()
             command.id = try store.findSecret(delete.reference).id
-            command.force = delete.force && store.level >= FeatureLevel.dataKeys
+            command.force = delete.force
             return Planned(command: .removeSecret(command))
         case .putConfig(let put):
             guard (1..<StoreLimits.configBytes).contains(put.data.count) else {

@@ -5,8 +5,8 @@ import Model
 /// Nothing waits for a leader and nothing is tried again: a gateway that gets `unavailable` serves its last view.
 package struct DiscoveryRelay {
     package enum Event {
-        /// `leaderLevel`: the level that the leader offers; `nil`: the node has no session.
-        case asked(Request, on: StreamAddress, leaderLevel: UInt32?)
+        /// `hasSession`: whether the node has a session with a leader.
+        case asked(Request, on: StreamAddress, hasSession: Bool)
         /// `forward` has sent a client's request on this stream.
         case forwarded(StreamAddress, on: StreamAddress)
         /// `isUnread`: the client's connection is full.
@@ -47,8 +47,8 @@ package struct DiscoveryRelay {
     /// Takes one event and returns what the driver must do, in order.
     package mutating func step(_ event: Event, at now: Moment) -> [Effect] {
         switch event {
-        case .asked(var request, let client, let level):
-            if let failure = refusal(of: request, level) {
+        case .asked(var request, let client, let hasSession):
+            if let failure = hasSession ? refusal(of: request) : .discoveryHasNoLeader {
                 return [.reply(Reply(failure: failure), to: client, isLast: true)]
             }
             request.page = .first
@@ -70,15 +70,7 @@ package struct DiscoveryRelay {
         }
     }
 
-    private func refusal(of request: Request, _ leaderLevel: UInt32?) -> Failure? {
-        guard let leaderLevel else { return .discoveryHasNoLeader }
-        // An earlier version would ignore the task, and answer a manager's request in full.
-        guard leaderLevel >= FeatureLevel.gateway else {
-            return Failure(
-                .unavailable, "the leader can't answer tasks yet",
-                why: "it does not offer level \(FeatureLevel.gateway)",
-                try: "upgrade every manager; conclave status shows their levels")
-        }
+    private func refusal(of request: Request) -> Failure? {
         let own = open.filter { $0.request.task == request.task }
         let hasRoom =
             open.count < DiscoveryLimits.requestsOfNode && own.count < DiscoveryLimits.requestsOfTask
