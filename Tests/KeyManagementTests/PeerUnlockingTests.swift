@@ -61,14 +61,6 @@ struct PeerUnlockingTests {
         #expect(refusal.code == .denied && refusal.message.contains("192.0.2.2:7377"))
     }
 
-    @Test func `only an earlier version's manager in a cluster of an earlier level need not prove its address`() {
-        let restarted = TestManager(nil)
-        #expect(PeerUnlocking.needsAddress(offering: FeatureLevel.returns, restarted))
-        #expect(!PeerUnlocking.needsAddress(offering: 0, restarted))
-        restarted.identity.version = NodeIdentity.version(atLevel: FeatureLevel.returns)
-        #expect(PeerUnlocking.needsAddress(offering: 0, restarted))
-    }
-
     @Test func `an unlock without a majority is recorded once, and the first leader ends the operator's word`() {
         (bench.manager.isLed, bench.unlocking.isVouchedFor) = (false, true)
         #expect(bench.judge() == .handOver && bench.judge() == .handOver)

@@ -193,10 +193,11 @@ struct RenewalsTests {
     }
 
     @Test func `a node of the version before stays a worker, and its row says why`() {
-        bench.manager.levels[bench.row(node).id] = FeatureLevel.lowest
+        bench.manager.levels[bench.row(node).id] = FeatureLevel.previous
         bench.setRole(.manager, of: node)
         bench.renew(node)
-        #expect(bench.row(node).member == .none && bench.row(node).refusedPromotion.contains("feature level 3"))
+        #expect(bench.row(node).member == .none)
+        #expect(bench.row(node).refusedPromotion.contains("feature level \(FeatureLevel.previous)"))
     }
 
     @Test func `a demoted manager drops its log keys and the cluster's keys with its certificate`() throws {

@@ -49,13 +49,6 @@ package struct PeerUnlocking {
         }
     }
 
-    /// Whether an asker that offers `level` must prove its address. Earlier versions can't, but anybody can claim to be
-    /// one: so the exception ends once the cluster's level excludes them.
-    package static func needsAddress(offering level: UInt32, _ view: some ManagerView) -> Bool {
-        max(level, view.store.level) >= FeatureLevel.returns
-            || view.identity.version >= NodeIdentity.version(atLevel: FeatureLevel.returns)
-    }
-
     /// The refusal of a locked node that is not at its address.
     package static func misplacement(of node: NodeID, _ view: some ManagerView) -> Failure {
         guard let expected = expectedAddress(of: node, view) else {

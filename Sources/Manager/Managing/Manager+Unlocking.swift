@@ -18,9 +18,6 @@ extension Manager {
     }
 
     package func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer) {
-        guard PeerUnlocking.needsAddress(offering: peer.parameters.level, self) else {
-            return answerUnlock(of: node, epoch: epoch, isAtItsAddress: true, peer)
-        }
         locateAsker(node, peer) { $0.answerUnlock(of: node, epoch: epoch, isAtItsAddress: $1, peer) }
     }
 
