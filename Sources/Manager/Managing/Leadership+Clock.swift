@@ -14,9 +14,7 @@ extension Leadership {
     func correctTimesIfDue() {
         let store = manager.store
         let time = manager.wallClock
-        guard store.level >= FeatureLevel.slowFaults, clockWatch.isCorrectionDue(at: manager.now, time: time) else {
-            return
-        }
+        guard clockWatch.isCorrectionDue(at: manager.now, time: time) else { return }
         guard !isClockInDoubt else { return clockWatch.repeatSoon(at: manager.now) }
         stepPacer(.changed)
         let ahead = store.rotationQueries.secretsAhead(of: time)

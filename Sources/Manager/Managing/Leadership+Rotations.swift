@@ -114,9 +114,7 @@ extension Leadership {
         let ending = rotation.end.ending(of: rotation.run)
         let ended = HookPacer.Event.ended(run.call, ending)
         var result = result
-        if manager.store.level >= FeatureLevel.certificates {
-            result.restSeconds = run.restSeconds(after: rotation.end.code, rotation.end.files)
-        }
+        result.restSeconds = run.restSeconds(after: rotation.end.code, rotation.end.files)
         // A result answers only the request that it names.
         if run.keepsRequest(after: ending) { result.asked = .zero }
         proposeCommand(.rotationResult(result), sealed: sealed) { leadership, _ in

@@ -112,9 +112,8 @@ final class ProblemWatch {
     /// No message waits for this entry: a full disk must be reported too.
     private func recordOwed() {
         let store = manager.store
-        guard !isRecording, store.level >= FeatureLevel.slowFaults else { return }
-        var owed = store.messageReceiver == nil ? [] : messenger.notifier.owed
-        if store.level < FeatureLevel.laterMessages { for index in owed.indices { owed[index].hasReturned = false } }
+        guard !isRecording else { return }
+        let owed = store.messageReceiver == nil ? [] : messenger.notifier.owed
         guard owed != store.cluster?.notifications?.problems ?? [] else { return }
         isRecording = true
         leadership.proposeCommand(.noteNotifications(NoteNotifications { $0.problems = owed })) { leadership, _ in
