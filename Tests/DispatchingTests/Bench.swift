@@ -231,8 +231,9 @@ extension [Dispatcher.Effect] {
 }
 
 extension Assignment {
+    /// The kinds of the changes, without the list of places that ends every session's first assignment.
     var kinds: [String] {
-        changes.map { change in
+        changes.compactMap { change -> String? in
             switch change.thing {
             case .task: "task"
             case .removedTask: "removedTask"
@@ -245,7 +246,7 @@ extension Assignment {
             case .grantRefusals: "grantRefusals"
             case .withdrawal: "withdrawal"
             case .nextImage: "nextImage"
-            case .watchedPlaces: "watchedPlaces"
+            case .watchedPlaces: nil
             case nil: "nothing"
             }
         }

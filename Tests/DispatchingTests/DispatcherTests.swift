@@ -14,7 +14,8 @@ import Wire
         #expect(effects.changedPresences == [bench.one])
         #expect(bench.correction(of: bench.one)?.status?.state == .ready)
         #expect(effects.assignments.map(\.kind) == [.complete])
-        #expect(effects.assignments[0].changes.isEmpty)
+        let places = WatchedPlaces { $0.listsNamedVolumes = true }
+        #expect(effects.assignments[0].changes == [AssignmentChange(.watchedPlaces(places))])
     }
 
     @Test func `a complete assignment holds the node's own tasks and only their values`() {

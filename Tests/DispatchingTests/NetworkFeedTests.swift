@@ -113,7 +113,7 @@ import Wire
         #expect(Self.rows(bench.step(.objectsChanged([.task(task)]))).map { $0.service?.hold } == [nil])
     }
 
-    @Test mutating func `a node of an earlier version gets no rows`() {
+    @Test mutating func `a node without networks gets no rows`() {
         let effects = bench.register(bench.one, 1).1
         #expect(!effects.assignments.isEmpty && Self.rows(effects).isEmpty)
     }

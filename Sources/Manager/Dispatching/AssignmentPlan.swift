@@ -21,8 +21,6 @@ struct AssignmentPlan {
     private let sent: WorkerSession.Content
     private let sealKey: Bytes
     private let store: ReplicatedStore
-    /// Whether the node's version checks a task's places, and keeps its unnamed volumes.
-    private let keepsPlaces: Bool
     /// The content that the node will hold.
     private(set) var content = WorkerSession.Content()
     /// Tasks that the node does not get, with the reason.
@@ -59,7 +57,6 @@ struct AssignmentPlan {
         sent = session.sent
         sealKey = session.sealKey
         self.store = store
-        keepsPlaces = session.claims.description?.value.places != nil
         let all = store.taskIDs(on: node).compactMap(store.sharedTask)
         let live = all.filter { !$0.value.hasEnded }
         // An orphaned task may still run, and without its own stack's names it would get a neighbour's.
@@ -71,21 +68,11 @@ struct AssignmentPlan {
         let room = memory == 0 ? StoreLimits.stateBytes : Int(memory / Self.shareOfMemory)
         for row in live where row.value.needsValues { due[row.value.id] = store.taskVersions.versions(for: row.value) }
         let surplus = Self.tasksOverMemory(due, room: room, isThere, store)
-        let fetchesAhead = session.claims.description?.value.fetchesAhead == true
-        let level = session.claims.description?.value.level ?? 0
         for row in live.inTurns(after: isThere) {
             var task: StoredTask { row.value }
             let workItem = WorkItem(.assigning, task)
             if quarantine.omits(workItem) {
                 holdBack(task, isThere(task.id), "the leader crashed on this service's spec: see conclave status")
-            } else if !store.taskVersions.canFillIn(due[task.id] ?? [], on: node) {
-                holdBack(task, isThere(task.id), "conclaved on its node is too old for templates")
-            } else if level < FeatureLevel.gateway, task.spec?.dockerAPI == .discover {
-                // The node was downgraded since the task was placed, and would mount the engine's own socket.
-                holdBack(task, isThere(task.id), "conclaved on its node is too old for --docker-api discover")
-            } else if !keepsPlaces, !isThere(task.id), task.needsValues, store.bindGuards.hasNestedBinds(task) {
-                holdBack(
-                    task, false, "conclaved on its node is too old to check a path below another stack's or its own")
             } else if surplus.contains(task.id) {
                 holdBack(
                     task, isThere(task.id),
@@ -95,7 +82,7 @@ struct AssignmentPlan {
             } else {
                 quarantine.during(workItem) {
                     if isThere(task.id) || !task.needsValues { keepTask(task) } else { admitTask(task) }
-                    if fetchesAhead, content.tasks[task.id] != nil { addProof(beside: task, observed[task.id]) }
+                    if content.tasks[task.id] != nil { addProof(beside: task, observed[task.id]) }
                 }
             }
         }
@@ -110,13 +97,11 @@ struct AssignmentPlan {
         allowance -= task.encodedSize
         do throws(Failure) {
             var filled = try task.filled(store, charging: &allowance)
-            if keepsPlaces {
-                let spec = store.service(task.serviceID)?.spec
-                filled.aliases = spec?.aliases ?? []
-                filled.links = spec?.links ?? []
-                filled.places = store.taskPlaces.expectedPlaces(of: task)
-                filled.bindGuard = store.bindGuards.bindGuard(of: filled)
-            }
+            let spec = store.service(task.serviceID)?.spec
+            filled.aliases = spec?.aliases ?? []
+            filled.links = spec?.links ?? []
+            filled.places = store.taskPlaces.expectedPlaces(of: task)
+            filled.bindGuard = store.bindGuards.bindGuard(of: filled)
             if case let pinned = store.namePins.pinnedNames(of: filled), !pinned.isEmpty {
                 filled.spec?.program?.hosts += pinned
             }
@@ -146,9 +131,7 @@ struct AssignmentPlan {
             return
         }
         directions.append(.ready(AssignmentChange(.nextImage(question))))
-        let own =
-            question.usesLogin ? task.spec?.container?.registry.flatMap { due[task.id]?[.secret($0.secretID)] } : nil
-        guard let login = question.login ?? own else { return }
+        guard let login = question.login else { return }
         let key = WorkerSession.ValueKey(task: task.id, secret: login.secretID, version: login.version)
         if sent.values.contains(key) || !content.values.contains(key) { sendValue(key) }
     }
@@ -175,14 +158,14 @@ struct AssignmentPlan {
         content.tasks[task.id] = task.desired
         let sentTraits = sent.volumeTraits[task.id] ?? TaskPlaces.VolumeTraits()
         // A replica that is scaled away was one of several, however few stay.
-        let traits = keepsPlaces && task.desired != .remove ? store.taskPlaces.volumeTraits(of: task) : sentTraits
+        let traits = task.desired == .remove ? sentTraits : store.taskPlaces.volumeTraits(of: task)
         if traits != TaskPlaces.VolumeTraits() { content.volumeTraits[task.id] = traits }
         if task.owesListeners { content.askedListeners.insert(task.id) }
         let isAskedNow = task.owesListeners && !sent.askedListeners.contains(task.id)
         guard withSpec || isAskedNow || sent.tasks[task.id] != task.desired || traits != sentTraits else { return }
         var given = withSpec ? task : task.withoutSpec
         given.hasPeers = traits.hasPeers
-        if keepsPlaces { given.volumeRules = store.taskPlaces.volumeRules(of: task, traits) }
+        given.volumeRules = store.taskPlaces.volumeRules(of: task, traits)
         tasks.append(.task(given))
     }
 

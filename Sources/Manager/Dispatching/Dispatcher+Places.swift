@@ -70,7 +70,7 @@ extension Dispatcher {
             guard let asked = store.sharedNode(id)?.value.askedAt, asked != .zero else { continue }
             if asked != sessions[id]?.places?.asked { markDirty(id) }
         }
-        // A higher level makes places of mounts that were none.
+        // A higher level may bring new rules for the data of services that have not changed.
         let isRaised = exchange(&places.level, with: store.level) != store.level
         let changed = objects.compactMap { if case .service(let id) = $0 { id } else { nil } }
         guard places.update(isRaised ? store.allServiceIDs : changed, store) || isRaised else { return }
@@ -79,7 +79,6 @@ extension Dispatcher {
 
     func takePlaces(_ session: inout WorkerSession, of node: NodeID, _ store: ReplicatedStore) -> [AssignmentPlan.Item]
     {
-        guard store.level >= FeatureLevel.places, session.claims.description?.value.places != nil else { return [] }
         var list = places.watched
         // A question that has been answered is no reason to send the list again.
         list.asked = max(store.sharedNode(node)?.value.askedAt ?? .zero, session.places?.asked ?? .zero)

@@ -56,7 +56,7 @@ extension Dispatcher {
 
     private mutating func noticeSuccessor(of task: StoredTask, _ store: ReplicatedStore) {
         guard task.isPlaced else { return }
-        if let session = sessions[task.nodeID], session.claims.description?.value.places != nil,
+        if let session = sessions[task.nodeID],
             session.sent.volumeTraits[task.id] ?? TaskPlaces.VolumeTraits() != store.taskPlaces.volumeTraits(of: task)
         {
             markDirty(task.nodeID)
