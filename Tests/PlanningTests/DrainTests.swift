@@ -6,11 +6,9 @@ import Wire
 @Suite struct DrainTests {
     /// A site whose tasks run and never stop, so that their drain times can be read.
     private func site(
-        _ labels: [String: String] = ["traefik.enable": "true"], replicas: UInt64 = 2, hasProxy: Bool = true,
-        level: UInt32 = FeatureLevel.own
+        _ labels: [String: String] = ["traefik.enable": "true"], replicas: UInt64 = 2, hasProxy: Bool = true
     ) -> World {
         var world = World(nodes: 2)
-        world.run(.raiseLevel(RaiseLevel { $0.level = level }))
         var proxy = World.spec(replicas: 0)
         proxy.name = "proxy"
         proxy.task?.program?.mounts = [
@@ -42,14 +40,13 @@ import Wire
         #expect(drains(world) { _ in } == [20])
     }
 
-    @Test func `labels, a proxy and the level decide the time`() {
+    @Test func `labels and a proxy decide the time`() {
         #expect(drains(site(["caddy": "a.example"])) == [35])
         #expect(drains(site(["conclave.drain": "7s"], hasProxy: false)) == [7])
         #expect(drains(site(["traefik.enable": "true", "conclave.drain": "0"])) == [0])
         #expect(drains(site(["traefik.enable": "false"])) == [0])
         #expect(drains(site([:])) == [0])
         #expect(drains(site(hasProxy: false)) == [0])
-        #expect(drains(site(level: FeatureLevel.gateway - 1)) == [0])
     }
 
     @Test func `a task drains only if another stays to serve`() {
@@ -75,15 +72,5 @@ import Wire
         #expect(world.status?.state == .updating)
         world.run(.removeService(RemoveService { $0.id = World.service }))
         #expect(world.store.allTasks.map(\.drainMilliseconds) == [0, 0])
-    }
-
-    @Test func `a node of an earlier version gets no task of the level discover`() {
-        var world = site(replicas: 0)
-        world.set(2, .ready, level: 0)
-        var spec = World.spec(replicas: 2)
-        spec.task?.dockerAPI = .discover
-        world.update(spec)
-        world.settle()
-        #expect(world.running.map(\.nodeID) == [World.node(1), World.node(1)])
     }
 }

@@ -16,7 +16,7 @@ struct ExitHistoryTests {
         var problems: [Problem] { history.problems(in: world.store, at: now) }
 
         init(level: UInt32 = FeatureLevel.own, replicas: UInt64 = 1, _ edit: (inout ServiceSpec) -> Void = { _ in }) {
-            world.run(.raiseLevel(RaiseLevel { $0.level = level }))
+            world = World(nodes: 1, level: level)
             var spec = World.spec(replicas: replicas)
             spec.task?.restart = nil
             edit(&spec)
@@ -122,8 +122,8 @@ struct ExitHistoryTests {
     }
 
     @Test func `a service from before the upgrade is no problem, but its tasks show enough for advice`() throws {
-        var scene = Scene(level: FeatureLevel.quickExits - 1)
-        scene.world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
+        var scene = Scene(level: 12)
+        scene.world.run(.raiseLevel(RaiseLevel { $0.level = 13 }))
         try scene.end(times: 6)
         let service = try #require(scene.world.store.service(World.service))
         let tasks = Array(scene.world.store.allTasks.byAge.reversed())

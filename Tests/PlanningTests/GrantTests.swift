@@ -13,7 +13,6 @@ extension World {
     /// Three nodes, of which the first two are in the grant `web` with the config `c`.
     fileprivate init(grant edit: (inout ServiceSpec) -> Void) {
         self.init(nodes: 3)
-        run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.consumers }))
         for (number, name) in [(1, "c"), (2, "d")] {
             let id = ConfigID(high: 8, low: UInt64(number))
             run(.createConfig(CreateConfig { ($0.id, $0.spec, $0.data) = (id, ConfigSpec { $0.name = name }, [1]) }))
@@ -120,7 +119,6 @@ extension World {
 
     @Test func `a folder's problem keeps its age through the retries`() {
         var world = World(grant: { _ in })
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
         world.demand(["a"], on: 1)
         let began = world.now
         for _ in 0..<4 {
@@ -233,16 +231,12 @@ extension World {
         }
     }
 
-    @Test func `the status names a failed folder, and a node that is too old`() {
+    @Test func `the status names a failed folder`() {
         var world = World(grant: { _ in })
         world.demand(["a"], on: 1)
         var change = TaskChange { $0.id = world.folders[0].id }
         change.status = TaskStatus { ($0.state, $0.error) = (.failed, "no space") }
         world.run(.changeTasks(ChangeTasks { $0.changes = [change] }))
-        world.set(2, .ready, level: 0)
-        #expect(
-            world.problems.map(\.sentence) == [
-                "a folder of grant web has failed on n1: no space", "n2 can't hold grant web until upgraded",
-            ])
+        #expect(world.problems.map(\.sentence) == ["a folder of grant web has failed on n1: no space"])
     }
 }

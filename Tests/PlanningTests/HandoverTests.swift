@@ -8,8 +8,6 @@ import Wire
 @Suite struct HandoverTests {
     var world = World(nodes: 2)
 
-    init() { world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own })) }
-
     /// Runs one task with a published port.
     private mutating func start(_ edit: (inout ServiceSpec) -> Void = { _ in }) {
         for number: UInt64 in [1, 2] {

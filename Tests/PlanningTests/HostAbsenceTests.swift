@@ -6,9 +6,8 @@ import Wire
 @testable import Planning
 
 extension World {
-    fileprivate init(nodes: UInt64, running spec: ServiceSpec, level: UInt32 = FeatureLevel.returns) {
-        self.init(nodes: nodes)
-        run(.raiseLevel(RaiseLevel { $0.level = level }))
+    fileprivate init(nodes: UInt64, running spec: ServiceSpec, level: UInt32 = FeatureLevel.own) {
+        self.init(nodes: nodes, level: level)
         create(spec)
         settle(20)
     }
@@ -93,7 +92,7 @@ extension World {
     }
 
     @Test func `an earlier level takes no task back`() throws {
-        var world = World(nodes: 1, running: World.spec(), level: FeatureLevel.networks)
+        var world = World(nodes: 1, running: World.spec(), level: 7)
         let isBack = world.leaveAndReturn(with: try #require(world.running.first))
         #expect(!isBack)
     }

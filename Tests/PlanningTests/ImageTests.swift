@@ -46,11 +46,9 @@ import Wire
         #expect(world.running.filter { $0.image == "app:1@\(Self.first)" }.count == 2)
     }
 
-    @Test(arguments: [false, true])
-    func `a task runs until its node has the next image, or an earlier release's time is up`(isFetched: Bool) throws {
+    @Test func `a task runs until its node has the next image`() throws {
         var world = world()
-        let level = isFetched ? FeatureLevel.own : FeatureLevel.successors - 1
-        for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], level: level, fetchesAhead: true) }
+        for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], fetchesAhead: true) }
         let old = world.running.sorted { $0.slot < $1.slot }
         var next = spec(replicas: 2)
         next.task?.container?.image = "app:2"
@@ -60,13 +58,13 @@ import Wire
         world.elect(3, silence: 3000)
         world.pass(milliseconds: 15_000)
         #expect(Set(world.running.map(\.id)) == Set(old.map(\.id)))
-        for task in old where isFetched {
+        for task in old {
             world.observed[task.id]?.nextRevision = try #require(world.store.service(World.service)?.meta?.specRevision)
             world.observed[task.id]?.nextDigest = Self.second
             world.changedTasks.insert(task.id)
         }
-        world.pass(milliseconds: isFetched ? 20_000 : 1_300_000)
-        #expect(world.running.map(\.image) == Array(repeating: isFetched ? "app:2@\(Self.second)" : "app:2", count: 2))
+        world.pass(milliseconds: 20_000)
+        #expect(world.running.map(\.image) == Array(repeating: "app:2@\(Self.second)", count: 2))
     }
 
     @Test(arguments: [FailureAction.pause, .rollback, .continue])

@@ -208,16 +208,16 @@ struct KeptVolumeTests {
         #expect(world.running.map(\.id) != old)
     }
 
-    @Test func `a node of an earlier release gets its task back, and warns of a new image as before`() {
-        var world = World(engines: 3, level: FeatureLevel.places)
-        world.report(3, volumes: [], places: [], kept: [Self.volume { $0.kind = .unspecified }])
-        world.crowd(3)
-        var spec = Self.spec()
-        world.create(spec)
-        world.settle()
-        #expect(world.nodeNumbers == [3])
-        spec.task?.container?.image = "db:2"
-        world.update(spec)
-        #expect(world.caveats.contains("the new image of service web gets an empty unnamed volume at /data"))
+    @Test func `the last report of a refused worker still tells where a volume is`() throws {
+        var world = World(engines: 3)
+        world.report(3, volumes: [], places: [], kept: [Self.volume()])
+        var observation = NodeObservation { $0.id = World.node(3) }
+        observation.description = world.store.node(observation.id)?.description
+        observation.description?.level = 12
+        world.run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
+        world.set(3, .down)
+        world.create(Self.spec())
+        let service = try #require(world.store.service(World.service))
+        #expect(KeptVolumes(of: service, in: world.store).all.map(\.holder?.nodeName) == ["n3"])
     }
 }

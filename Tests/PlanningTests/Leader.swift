@@ -22,7 +22,6 @@ struct Leader {
 
     /// Creates the secrets `s0`, `s1`, … and starts their first runs.
     init(driver: String = "d", secrets: Int = 1, schedule: String = "", isSeeded: Bool = false) throws {
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
         try commit(
             .createSecret(
                 CreateSecret { ($0.id, $0.spec) = (SecretID(high: 1, low: 1), SecretSpec { $0.name = "seed" }) }), 1)

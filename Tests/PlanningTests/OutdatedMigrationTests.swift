@@ -118,8 +118,7 @@ struct OutdatedMigrationTests {
     }
 
     @Test mutating func `below level 13 a deploy looks only at its own changes`() {
-        world = World(nodes: 2)
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.outdatedMigrations - 1 }))
+        world = World(nodes: 2, level: 12)
         deployFirst()
         changeKey(to: 2)
         #expect(deployAgain() == "" && runs == [1])

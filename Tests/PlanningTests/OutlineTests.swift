@@ -20,12 +20,11 @@ struct OutlineTests {
     /// The outline after an update that keeps the image, of a service that has the host port 81.
     ///
     /// - Returns: `nil` if there is nothing to prove.
-    private func outline(onNodeOf level: UInt32, _ edit: (inout ServiceSpec) -> Void) throws -> StoredTask? {
+    private func outline(_ edit: (inout ServiceSpec) -> Void) throws -> StoredTask? {
         var world = World(engines: 1)
         world.report(1, volumes: [], places: [])
         var observation = NodeObservation { $0.id = World.node(1) }
         observation.description = world.store.node(observation.id)?.description
-        observation.description?.level = level
         observation.description?.network = NodeNetwork()
         world.run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
         var spec = World.spec(replicas: 1)
@@ -42,27 +41,23 @@ struct OutlineTests {
         return world.store.successorProofs.successorProof(for: old, nil)?.question.successor
     }
 
-    @Test(arguments: [FeatureLevel.successors, FeatureLevel.own])
-    func `a volume's folder, a device and a new host port are each proved, but not by an earlier release`(
-        level: UInt32
-    ) throws {
-        let isAsked = level == FeatureLevel.own
+    @Test func `a volume's folder, a device and a new host port are each proved`() throws {
         let mounts = [
             Self.volume("share", "bind,password=x", device: "/srv/{{.Task.Slot}}"),
             Self.volume("own", "bind", device: "/srv/{{.Task.ID}}"), Self.volume("nfs", "addr=nas", device: ":/x"),
         ]
-        let volumes = try outline(onNodeOf: level) { $0.task?.program?.mounts = mounts }?.spec?.program?.mounts
+        let volumes = try outline { $0.task?.program?.mounts = mounts }?.spec?.program?.mounts
         var expected = Self.volume("share", "bind", device: "/srv/1")
         expected.target = ""
-        #expect(volumes == (isAsked ? [expected] : nil))
+        #expect(volumes == [expected])
 
         let device = Device { $0.source = "/dev/dri" }
-        let devices = try outline(onNodeOf: level) { $0.task?.program?.devices = [device] }?.spec?.program?.devices
-        #expect(devices == (isAsked ? [device] : nil))
+        let devices = try outline { $0.task?.program?.devices = [device] }?.spec?.program?.devices
+        #expect(devices == [device])
 
         let unproved = [Self.port(81), Self.port(0), Self.port(83, isHostMode: false)]
-        let ports = try outline(onNodeOf: level) { $0.task?.ports = unproved + [Self.port(82)] }?.ports
-        #expect(ports == (isAsked ? [Self.port(82)] : nil))
-        #expect(try outline(onNodeOf: level) { $0.task?.ports = unproved } == nil)
+        let ports = try outline { $0.task?.ports = unproved + [Self.port(82)] }?.ports
+        #expect(ports == [Self.port(82)])
+        #expect(try outline { $0.task?.ports = unproved } == nil)
     }
 }

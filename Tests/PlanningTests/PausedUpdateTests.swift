@@ -9,9 +9,8 @@ import Wire
 struct PausedUpdateTests {
     private let sound = World.spec(replicas: 4).task
 
-    private func paused(replicas: UInt64 = 4, level: UInt32 = FeatureLevel.pausedUpdates) -> World {
+    private func paused(replicas: UInt64 = 4) -> World {
         var world = World(nodes: 2)
-        world.run(.raiseLevel(RaiseLevel { $0.level = level }))
         world.create(World.spec(replicas: replicas))
         world.settle(100)
         world.update(World.spec(replicas: replicas, .fails))
@@ -42,8 +41,9 @@ struct PausedUpdateTests {
         #expect(world.spec.task == sound && kept.count == 3 && kept.isSubset(of: world.running.map(\.id)))
     }
 
-    @Test func `a rollback skips no spec that has replaced every task`() {
+    @Test func `at level 10, a rollback skips no spec that has replaced every task`() {
         var world = paused(replicas: 1)
+        world.entryLevel = 10
         let replaced = world.spec
         world.forceRun()
         world.rollBack()
@@ -51,7 +51,9 @@ struct PausedUpdateTests {
     }
 
     @Test func `entries of an earlier level apply as they did`() {
-        var (scaled, updated) = (paused(level: 9), paused(level: 9))
+        var scaled = paused()
+        scaled.entryLevel = 9
+        var updated = scaled
         scaled.scale(3)
         #expect(scaled.status == nil)
         let failed = updated.spec

@@ -22,7 +22,7 @@ struct PinnedNameTests {
     }
 
     private mutating func start(level: UInt32 = FeatureLevel.own, restart: RestartCondition = .any) {
-        world.run(.raiseLevel(RaiseLevel { $0.level = level }))
+        world = World(nodes: 1, level: level)
         var observation = NodeObservation { $0.id = World.node(1) }
         observation.description = world.store.node(observation.id)?.description
         observation.description?.runners = ["container"]
@@ -109,7 +109,7 @@ struct PinnedNameTests {
         #expect(given.count == 40 && Set(given).count < 40 && !given.contains(pinned))
     }
 
-    @Test(arguments: [(FeatureLevel.pinnedNames - 1, RestartCondition.any), (FeatureLevel.pinnedNames, .none)])
+    @Test(arguments: [(UInt32(12), RestartCondition.any), (FeatureLevel.own, .none)])
     mutating func `a task from below level 13 stays, and so does one that runs only once`(
         level: UInt32, restart: RestartCondition
     ) {

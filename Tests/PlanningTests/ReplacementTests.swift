@@ -30,11 +30,8 @@ struct ReplacementTests {
         #expect(world.nodeNumbers.count == 1)
     }
 
-    @Test(arguments: [(FeatureLevel.volumes - 1, UpdateOrder.stopFirst), (FeatureLevel.own, .startFirst)])
-    func `a single replica that returns waits until its slot has room`(level: UInt32, order: UpdateOrder) {
-        var world = World(engines: 2, level: level)
-        world.create(World.spec(.stubborn, update: World.config(monitor: 500, order: order)))
-        world.settle()
+    @Test func `a single replica that returns waits until its slot has room`() {
+        var world = settled(.stubborn, order: .startFirst)
         // With start-first, this leaves two tasks that don't stop.
         world.forceRun()
         world.settle()
@@ -43,7 +40,7 @@ struct ReplacementTests {
             world.scale(replicas)
             world.settle()
         }
-        #expect(old.count == (order == .startFirst ? 2 : 1) && world.maxInOnePosition == old.count)
+        #expect(old.count == 2 && world.maxInOnePosition == old.count)
         world.finish(old, as: .shutdown)
         world.settle()
         #expect(world.running.map(\.name) == ["web.1"])

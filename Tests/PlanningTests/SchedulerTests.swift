@@ -18,7 +18,6 @@ import Wire
 
     @Test func `a node gets one task for a host-mode port, and none that needs networks which it lacks`() {
         var world = World(nodes: 3)
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
         for number: UInt64 in 1...3 {
             var observation = NodeObservation { $0.id = World.node(number) }
             observation.description = world.store.node(observation.id)?.description

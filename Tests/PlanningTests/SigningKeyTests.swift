@@ -203,18 +203,4 @@ struct SigningKeyTests {
         world.passKeys()
         try world.changeKey(to: value, leaked: true, refusal: "it has had this value before")
     }
-
-    @Test func `a task on an earlier release holds the second round back`() throws {
-        var world = try World()
-        world.set(2, .ready, level: FeatureLevel.signingKeys - 1)
-        try world.changeKey(to: 2)
-        world.passKeys { $0.keys == ["1 1 2", "1 1 2"] }
-        let old = try #require(world.running.first { $0.nodeID == World.node(2) })
-        world.ledger[old.id]?[0].accepted = nil
-        world.settle()
-        let status = world.store.deliveries.deliveryStatus(
-            of: [.secret(keyID)], by: old, old.status(observed: world.observed[old.id]),
-            ledger: world.ledger[old.id] ?? [])
-        #expect(world.keyRollout.isAnnouncing && "\(status)".contains("too old for signing keys"))
-    }
 }

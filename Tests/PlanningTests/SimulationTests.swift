@@ -27,7 +27,6 @@ private struct Storm {
         isGlobal = seed % 3 == 0
         isTight = seed % 5 < 2
         for node in 1...5 as ClosedRange<UInt64> { ready(node, units: 3) }
-        if seed % 4 >= 2 { world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own })) }
         world.create(spec(replicas: 4))
     }
 

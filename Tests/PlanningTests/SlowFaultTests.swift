@@ -98,7 +98,6 @@ struct SlowFaultTests {
 
     private func job(_ schedule: String, _ behaviour: World.Behaviour = .runs, skips: Bool = false) -> World {
         var world = World.withJobs()
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
         world.create(World.job(behaviour) { ($0.schedule, $0.skipsWhileRunning) = (schedule, skips) })
         return world
     }
@@ -127,7 +126,6 @@ struct SlowFaultTests {
 
     @Test func `a scheduled job's failure stays a problem while the next run is under way`() throws {
         var world = World.withJobs()
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
         var spec = World.job(.runs) { $0.schedule = "@hourly" }
         spec.task?.restart = RestartPolicy { $0.condition = .none }
         world.create(spec)
@@ -301,14 +299,12 @@ struct SlowFaultTests {
 
     @Test func `a scheduled backup that fails or is two intervals late is a problem, and no schedule is none`() {
         var world = World(nodes: 1)
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
         func schedule(every seconds: UInt64) {
             for node in world.store.memberRows {
                 var observation = NodeObservation {
                     ($0.id, $0.description) = (node.id, node.description ?? NodeDescription())
                 }
                 observation.description?.backupSeconds = seconds
-                observation.description?.level = FeatureLevel.own
                 world.run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
             }
         }

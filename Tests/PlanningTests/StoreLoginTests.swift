@@ -208,10 +208,9 @@ struct StoreLoginTests {
 
     // MARK: - Members that have left the file
 
-    @Test(arguments: [FeatureLevel.leftMembers - 1, FeatureLevel.leftMembers])
+    @Test(arguments: [12, FeatureLevel.own])
     func `a member is optional once it has left the file and nothing uses it`(level: UInt32) throws {
-        var world = World(nodes: 1)
-        world.run(.raiseLevel(RaiseLevel { $0.level = level }))
+        var world = World(nodes: 1, level: level)
         var head = SecretSpec { ($0.name, $0.driver) = ("shop_a", Driver { $0.name = "http" }) }
         head.rotation = RotationSpec { $0.members = ["B": "shop_b"] }
         world.deploy([], secrets: [head])
@@ -231,7 +230,7 @@ struct StoreLoginTests {
         }
         #expect(optionalFields(declaring: ["B": "shop_b"], using: ["a"]) == [])
         #expect(optionalFields(declaring: [:], using: ["a", "b"]) == [])
-        #expect(optionalFields(declaring: [:], using: ["a"]) == (level < FeatureLevel.leftMembers ? [] : ["B"]))
+        #expect(optionalFields(declaring: [:], using: ["a"]) == (level < 13 ? [] : ["B"]))
         #expect(optionalFields(declaring: ["B": "shop_b"], using: ["a"]) == [])
     }
 }

@@ -113,7 +113,8 @@ import Wire
         #expect(world.store.task(failed)?.hasEnded == true)
         world.settle(600)
         #expect(world.status?.state == .paused)
-        #expect(world.running.filter { $0.spec == spec.task }.count == 3)
+        // A position whose new program never began returns to the earlier spec.
+        #expect(world.running.filter { $0.spec == spec.task }.count == (behaviour == .rejected ? 4 : 3))
     }
 
     @Test func `a paused update resumes when a new spec or the same one is submitted`() {
@@ -278,14 +279,16 @@ import Wire
     }
 
     @Test func `a task that fails after its monitoring period does not fail the update`() {
-        let spec = World.spec(replicas: 2, update: World.config(delay: 60_000, monitor: 2000))
+        let spec = World.spec(replicas: 2, update: World.config(monitor: 2000))
         var world = settled(spec)
+        // The second old task does not stop, so the update outlasts the first task's monitoring period.
+        world.silent = Set(world.running.filter { $0.slot == 2 }.map(\.nodeID))
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
         #expect(world.settle(within: 100) { $0.running.contains { $0.spec?.forceUpdate == 1 } })
         world.settle(30)
         world.fails = true
         #expect(
-            world.settle(within: 2) { world in
+            world.settle(within: 10) { world in
                 world.store.allTasks.contains { $0.state == .failed && $0.spec?.forceUpdate == 1 }
             })
         world.fails = false

@@ -59,15 +59,4 @@ extension World {
         world.answer(.failed)
         #expect(world.rollout.state == .completed && world.versions == [2, 1])
     }
-
-    @Test func `a node of an earlier release gets no such task`() {
-        var world = World(replicas: 0, Self.reaction)
-        for node in UInt64(1)...2 { world.set(node, NodeState.ready, level: 0) }
-        world.scale(1)
-        world.settle()
-        #expect(world.store.allTasks.first?.status?.error.contains("conclaved is too old") == true)
-        world.set(2, NodeState.ready)
-        world.settle()
-        #expect(world.running.map(\.nodeID) == [World.node(2)])
-    }
 }

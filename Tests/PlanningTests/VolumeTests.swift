@@ -10,10 +10,12 @@ import Wire
 
 /// A task stays with its data (M1).
 struct VolumeTests {
+    /// - Parameter level: the level at which the service is created. It runs at level 13 or above.
     private func settled(_ spec: ServiceSpec = World.database(), level: UInt32 = FeatureLevel.own) -> World {
         var world = World(engines: 3, level: level)
         world.set(1, .pause)
         world.create(spec)
+        if level < 13 { world.run(.raiseLevel(RaiseLevel { $0.level = 13 })) }
         world.settle()
         world.set(1, .active)
         return world
@@ -194,12 +196,10 @@ struct VolumeTests {
         #expect(world.problems.isEmpty)
     }
 
-    @Test func `an earlier service keeps its task, asks for a choice, moves without one, and names the data`() {
-        var world = settled(level: FeatureLevel.pausedUpdates)
+    @Test func `an earlier service asks for a choice, moves without one, and names the data`() {
+        var world = settled(level: 10)
         let before = world.taskIDs
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
-        world.settle()
-        #expect(world.taskIDs == before && world.problems.map(\.knownCode) == [.volumePolicyUnset])
+        #expect(world.problems.map(\.knownCode) == [.volumePolicyUnset])
         var chosen = world
         chosen.editSpec { $0.labels[VolumePolicy.label] = "wait" }
         chosen.settle()

@@ -5,12 +5,7 @@ import Wire
 @testable import Planning
 
 extension World {
-    /// A cluster at the level that has jobs.
-    static func withJobs(seed: UInt64 = 1, nodes: UInt64 = 3) -> World {
-        var world = World(seed: seed, nodes: nodes)
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.networks }))
-        return world
-    }
+    static func withJobs(seed: UInt64 = 1, nodes: UInt64 = 3) -> World { World(seed: seed, nodes: nodes) }
 
     /// - Parameter replicas: `nil`: a global job.
     static func job(

@@ -24,7 +24,6 @@ extension World {
         var task = spec.task ?? TaskSpec()
         edit(&task)
         spec.task = task
-        if spec.task.nodeLevel > store.level { run(.raiseLevel(RaiseLevel { $0.level = spec.task.nodeLevel })) }
         create(spec)
         settle()
         report()

@@ -8,11 +8,7 @@ import Wire
 @testable import Planning
 
 extension World {
-    static func withStacks(seed: UInt64 = 1) -> World {
-        var world = World(seed: seed, nodes: 2)
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
-        return world
-    }
+    static func withStacks(seed: UInt64 = 1) -> World { World(seed: seed, nodes: 2) }
 
     /// A service of the stack `shop`.
     ///

@@ -8,9 +8,8 @@ import Wire
 extension World {
     /// Nodes with container engines, at the given feature level.
     init(engines: UInt64, level: UInt32 = FeatureLevel.own) {
-        self.init(nodes: engines)
+        self.init(nodes: engines, level: level)
         for number in 1...engines { report(number, volumes: []) }
-        run(.raiseLevel(RaiseLevel { $0.level = level }))
     }
 
     /// Makes a node ready, with these volumes in its engine.

@@ -41,6 +41,8 @@ struct World {
     var suspects = SuspectServices()
     var now = Timestamp(seconds: 1000)
     var generator: SplitMix
+    /// The level that the next entries state; 0: the store's level applies.
+    var entryLevel: UInt32 = 0
     /// Every program fails as soon as it runs.
     var fails = false
     /// Nodes on which every program fails.
@@ -72,7 +74,8 @@ struct World {
     static func node(_ number: UInt64) -> NodeID { NodeID(high: number, low: 0) }
     static let service = ServiceID(high: 50, low: 50)
 
-    init(seed: UInt64 = 1, nodes: UInt64) {
+    /// - Parameter level: one below `FeatureLevel.previous` is for tests of how old entries apply. No leader plans there.
+    init(seed: UInt64 = 1, nodes: UInt64, level: UInt32 = FeatureLevel.own) {
         generator = SplitMix(seed: seed)
         planner = Planner(generator: SplitMix(seed: seed &+ 1))
         var cluster = Cluster()
@@ -87,6 +90,7 @@ struct World {
         run(.bootstrap(bootstrap))
         for number in 2..<max(2, nodes + 1) { add(number) }
         for number in 1...nodes { set(number, .ready) }
+        run(.raiseLevel(RaiseLevel { $0.level = level }))
     }
 
     /// Elects another leader, with a fresh planner.
@@ -130,10 +134,10 @@ struct World {
             $0.time = now
             $0.command = command
         }
+        var entry = Entry(term: max(store.term, Term(1)), index: store.index.next, body: proposal.encoded())
+        entry.minLevel = entryLevel
         do {
-            let outcome = try store.apply(
-                Entry(term: max(store.term, Term(1)), index: store.index.next, body: proposal.encoded())
-            ).outcome
+            let outcome = try store.apply(entry).outcome
             if store.allTasks.count < Self.maxCheckedTasks { store.checkInvariants() }
             if let state = store.service(Self.service)?.updateStatus?.state, state != states.last {
                 states.append(state)
@@ -148,7 +152,7 @@ struct World {
 extension World {
     mutating func set(
         _ number: UInt64, _ state: NodeState, cpu: UInt64 = 0, memory: UInt64 = 0, runners: [String] = ["process"],
-        level: UInt32 = FeatureLevel.own, fetchesAhead: Bool = false
+        fetchesAhead: Bool = false
     ) {
         var observation = NodeObservation()
         observation.id = Self.node(number)
@@ -159,7 +163,7 @@ extension World {
                 $0.cpuNano = cpu
                 $0.memoryBytes = memory
                 $0.runners = runners
-                $0.level = level
+                $0.level = FeatureLevel.own
                 $0.fetchesAhead = fetchesAhead
             }
         }

@@ -44,7 +44,6 @@ struct CheckSchedule {
 
     /// Follows the changes of secrets and of their servers' tasks.
     mutating func noticeChanges(_ store: ReplicatedStore, observed: [TaskID: TaskStatus], at now: Moment) {
-        guard store.level >= FeatureLevel.logins else { return }
         if let changes = seen.flatMap(store.changes(after:)) {
             for change in changes {
                 switch change.object {

@@ -55,7 +55,6 @@ struct DataAffinity {
     private static func demand(ofCommand task: StoredTask, on places: [String], in store: ReplicatedStore)
         -> VolumeFinder.Demand
     {
-        guard store.level >= FeatureLevel.places else { return .none }
         for (_, home) in store.volumeHomes where places.contains(home.volume) {
             guard let owner = store.service(named: home.service),
                 owner.spec?.task?.placement?.constraints == task.spec?.placement?.constraints

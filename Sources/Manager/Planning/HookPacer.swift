@@ -130,8 +130,7 @@ package struct HookPacer {
         case .fail(let obstacle): run.obstacle = obstacle
         }
         run.mayBePostponed = rests[call]?.postponedSince.map { now < $0 + Self.longestPostponement } ?? true
-        // An earlier level does not record the pause for which a request would wait.
-        if store.level >= FeatureLevel.outsideStores { run.patience = logins.patience(for: run, at: now) }
+        run.patience = logins.patience(for: run, at: now)
         return run
     }
 

@@ -117,7 +117,7 @@ struct JobSupervisor {
             // This leader lacks the zone's file, which may yet be installed.
             decision.wakeAt = view.time.adding(milliseconds: PlanLimits.zoneRetryMilliseconds)
         }
-        if view.store.level >= FeatureLevel.slowFaults { run.record = record }
+        run.record = record
         if run.scheduled != run.after || run.endedIteration != 0 { decision.run = run }
         return decision
     }

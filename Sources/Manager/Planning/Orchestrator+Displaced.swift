@@ -8,8 +8,8 @@ import Store
 extension Orchestrator {
     /// Whether a task that must leave its node may serve on for now.
     func mayAwaitSuccessor(_ task: StoredTask, _ service: Service) -> Bool {
-        guard view.store.level >= FeatureLevel.volumes, service.kind == .service, service.spec?.startsFirst == true,
-            task.slot > 0, task.isActive, view.mayServe(task)
+        guard service.kind == .service, service.spec?.startsFirst == true, task.slot > 0, task.isActive,
+            view.mayServe(task)
         else { return false }
         return view.store.sharedNode(task.nodeID)?.value.isShuttingDown == false
     }

@@ -12,7 +12,7 @@ extension Orchestrator {
     /// Without one the proxy has no route anyway, and a drain would only delay the successor.
     mutating func drainStoppedTasks(of service: Service, from firstChange: Int) {
         let stops = (firstChange..<plan.changes.count).filter { plan.changes[$0].desired > .running }
-        guard !stops.isEmpty, view.store.level >= FeatureLevel.gateway, let spec = service.spec else { return }
+        guard !stops.isEmpty, let spec = service.spec else { return }
         let time = spec.statedDrainMilliseconds ?? proxyDrainMilliseconds(spec)
         guard time > 0 else { return }
         let stopped = Set(stops.map { plan.changes[$0].id })

@@ -14,9 +14,7 @@ import Wire
 extension Orchestrator {
     /// Whether an update is running or paused, and no program of its spec has begun at any position.
     func isUntried(_ supervisor: UpdateSupervisor, _ positions: some Sequence<Occupied>) -> Bool {
-        guard view.store.level >= FeatureLevel.successors, supervisor.isPaused || supervisor.state == .updating else {
-            return false
-        }
+        guard supervisor.isPaused || supervisor.state == .updating else { return false }
         return !positions.contains { $0.tasks.contains { $0.spec == supervisor.spec && $0.mayHaveBegun } }
     }
 
@@ -48,7 +46,7 @@ extension Orchestrator {
     /// Whether a task that had served has crashed, or was lost with its host, while the update was still fetching the
     /// new image.
     private func wasLostDuringPull(_ task: StoredTask, _ supervisor: UpdateSupervisor) -> Bool {
-        guard view.store.level >= FeatureLevel.provenNodes, view.store.node(task.nodeID)?.provesSuccessors == true,
+        guard view.store.node(task.nodeID)?.provesSuccessors == true,
             !supervisor.startsFirst, !supervisor.spec.isOfSameImage(as: task.spec), PositionHistory.hasServed(task)
         else { return false }
         return RestartSupervisor.endedByItself(task) || task.state == .orphaned || task.status?.reason == .hostShutDown

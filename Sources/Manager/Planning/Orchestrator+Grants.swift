@@ -78,7 +78,7 @@ extension Orchestrator {
         // The end of another grant's folder would make room, but causes no plan for this grant. So look again soon.
         guard !room.isFull else { return plan.wake(at: view.time.adding(milliseconds: 1000)) }
         folderRooms[node.id]?.countFolder(of: supervisor.grant.spec?.task)
-        let since = view.store.level >= FeatureLevel.slowFaults ? occupied.tasks.last?.failureStart : nil
+        let since = occupied.tasks.last?.failureStart
         createTask(supervisor.grant, &occupied, failures)
         plan.editChange(created.removeLast().id) { change in
             change.nodeID = node.id

@@ -105,8 +105,8 @@ extension Orchestrator {
 
     /// For how long the service's connections may be held; `nil`: they never are.
     private func holdMilliseconds(of service: Service) -> UInt64? {
-        guard view.store.level >= FeatureLevel.handovers, let time = service.spec?.holdMilliseconds else { return nil }
-        return time > 0 ? time : nil
+        guard let time = service.spec?.holdMilliseconds, time > 0 else { return nil }
+        return time
     }
 
     /// Whether a task that is stopped now will be replaced. A global service's task is not, if its node takes no tasks.
@@ -123,9 +123,7 @@ extension Orchestrator {
     }
 
     private func canReportListeners(_ task: StoredTask) -> Bool {
-        let level = view.store.sharedNode(task.nodeID)?.value.description?.level ?? 0
-        return level >= FeatureLevel.handovers && !task.addresses.isEmpty && view.runs(task)
-            && view.status(task).health == nil && !view.isSilent(task.nodeID)
+        !task.addresses.isEmpty && view.runs(task) && view.status(task).health == nil && !view.isSilent(task.nodeID)
     }
 
     /// The ports on which a task's successor will listen; empty if they are unknown, or if the spec has changed.

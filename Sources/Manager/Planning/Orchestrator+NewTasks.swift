@@ -21,7 +21,7 @@ extension Orchestrator {
     ///
     /// - Parameter earlier: the tasks of the same position, oldest first.
     mutating func addTraits(to task: inout StoredTask, of service: Service, after earlier: [StoredTask]) {
-        guard view.store.level >= FeatureLevel.migrations, service.kind != .grant else { return }
+        guard service.kind != .grant else { return }
         let traits = newTask ?? findTraits(of: service)
         newTask = traits
         task.isStep = traits.isMigration

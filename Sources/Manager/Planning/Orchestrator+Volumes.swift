@@ -10,7 +10,7 @@ import Store
 extension Orchestrator {
     /// Records a running task's node as the home of its volumes, wherever the store has no home or another one.
     mutating func recordHomes(_ positions: [Occupied], _ service: Service) {
-        guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return }
+        guard service.hasMounts else { return }
         let placed = positions.flatMap(\.active).filter(\.isPlaced)
         func isUsed(_ volume: String, on node: NodeID) -> Bool {
             placed.contains {
@@ -24,7 +24,7 @@ extension Orchestrator {
 
     /// Whether each slot has volumes of its own, so that its number matters.
     func hasSlotVolumes(_ service: Service) -> Bool {
-        view.store.level >= FeatureLevel.volumes && view.store.dataPlaces.data(at: 1, of: service).hasSlotVolumes
+        view.store.dataPlaces.data(at: 1, of: service).hasSlotVolumes
     }
 
     /// The slots that have a kept volume, which is an unnamed volume that may have data. The slot whose volume was used
@@ -41,7 +41,7 @@ extension Orchestrator {
 
     /// The slots to remove when a service is scaled down, if its volumes decide that; `nil`: they do not.
     func surplusSlotsByVolumes(_ held: [Occupied], _ count: Int, _ service: Service) -> [Occupied]? {
-        guard view.store.level >= FeatureLevel.volumes, service.hasMounts else { return nil }
+        guard service.hasMounts else { return nil }
         if hasSlotVolumes(service) { return Array(held.suffix(count).reversed()) }
         // If one replica remains, it is the one at the volume's home, which has the data from before the scaling.
         guard held.count - count == 1, let volume = view.store.dataPlaces.data(at: 1, of: service).ownPlaces.first,

@@ -228,7 +228,7 @@ extension Orchestrator {
             let occupied = positions[next]
             // A single replica may take its slot again while one task is still stopping there. With stop-first, the
             // scheduler holds the new task back until that one has ended, and start-first allows two tasks (P1).
-            let hasRoom = occupied?.stopping.count == 1 && view.store.level >= FeatureLevel.volumes
+            let hasRoom = occupied?.stopping.count == 1
             let mayOverlap = count == 1 && hasRoom && !hasSlotVolumes(service)
             let isFree = occupied?.isVacant == true || mayOverlap
             let isReused = occupied?.isLeaving == true && isFree

@@ -69,7 +69,7 @@ struct Refusals: Error {
         case .unavailable: "\(nodes) not available for new tasks"
         case .resources: "insufficient resources on \(nodes)"
         case .runner: "no \(runner) runner on \(nodes)"
-        case .release: "conclaved is too old for variables, templates or verify with a restart on \(nodes)"
+        case .release: "conclaved is too old for this task on \(nodes)"
         case .constraints: "scheduling constraints not satisfied on \(nodes)"
         case .full: "the limit of \(PlanLimits.nodeTasks) tasks or \(PlanLimits.nodeFiles) files is reached on \(nodes)"
         case .share: "a network share is not mounted on \(nodes)"

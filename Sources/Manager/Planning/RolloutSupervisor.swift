@@ -83,7 +83,7 @@ struct RolloutSupervisor {
             || !progress.troubles.isEmpty || hasNewReasonToWait
         guard hasChanged else { return nil }
         progress.unreachable = unreachableTasks
-        if progress.state == .completed, view.store.level >= FeatureLevel.reports { progress.opened = lastOpens }
+        if progress.state == .completed { progress.opened = lastOpens }
         return progress
     }
 

@@ -74,7 +74,7 @@ struct Scheduler {
     /// The service by which a replica's data is found; `nil` for a global service's task. For a task of an earlier
     /// spec, the service is given that spec, so that the task's own constraints apply.
     private func owner(of task: StoredTask) -> Service? {
-        guard view.store.level >= FeatureLevel.volumes, task.slot > 0 else { return nil }
+        guard task.slot > 0 else { return nil }
         var service = view.store.service(task.serviceID)
         if service?.hold == nil, let spec = task.spec, spec.placement != service?.spec?.task?.placement {
             service?.spec?.task = spec
@@ -109,9 +109,7 @@ struct Scheduler {
         if last.successorNode != .none {
             return isOfOtherSpec || !last.frozen.isEmpty ? last.successorNode : last.nodeID
         }
-        let wasRestarted =
-            view.store.level >= FeatureLevel.provenNodes && last.state == .shutdown
-            && view.store.versionChoice.isOutdated(last)
+        let wasRestarted = last.state == .shutdown && view.store.versionChoice.isOutdated(last)
         return last.status?.nextRevision ?? .zero >= task.serviceRevision || wasRestarted ? last.nodeID : nil
     }
 

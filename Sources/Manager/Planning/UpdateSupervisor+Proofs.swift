@@ -59,10 +59,7 @@ extension UpdateSupervisor {
         if isDue, proof.needsAssignment, task.successorNode != proof.node.id {
             decision.successorNodes.append((task.id, proof.node.id))
         }
-        guard !proof.node.provesSuccessors else { return .waiting }
-        // A node of an earlier release may never answer.
-        let end = changeTime(of: task).adding(milliseconds: PlanLimits.preparingMilliseconds)
-        return decision.batches.isBefore(end) ? .waiting : .passed
+        return .waiting
     }
 
     private func changeTime(of task: StoredTask) -> Timestamp {
@@ -95,7 +92,7 @@ extension UpdateSupervisor {
     /// Whether the successor's node is chosen in advance. It is if the task must stop first, and its node's release
     /// gives proofs.
     private func choosesNode(for task: StoredTask) -> Bool {
-        view.store.level >= FeatureLevel.provenNodes && !task.isStep
+        !task.isStep
             && view.store.sharedNode(task.nodeID)?.value.provesSuccessors == true
             && view.store.successorProofs.stopsBeforeSuccessor(task, of: service)
     }

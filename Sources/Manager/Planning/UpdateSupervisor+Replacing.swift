@@ -91,7 +91,7 @@ extension UpdateSupervisor {
     /// Whether a task is starting because its position has returned to the earlier spec during this update. It is meant
     /// to serve until its successor has passed a proof, so it is not replaced ahead of the others.
     private func isComingBack(_ task: StoredTask) -> Bool {
-        state == .updating && view.store.level >= FeatureLevel.provenNodes && !isOfSpec(task)
+        state == .updating && !isOfSpec(task)
             && task.meta?.specRevision ?? Index(.max) > revision && task.status?.error.isEmpty != false
     }
 
@@ -100,9 +100,7 @@ extension UpdateSupervisor {
     }
 
     private func volumeDemand(at position: Position) -> VolumeFinder.Demand {
-        guard view.store.level >= FeatureLevel.volumes, service.hasMounts || service.mayHaveKeptVolumes else {
-            return .none
-        }
+        guard service.hasMounts || service.mayHaveKeptVolumes else { return .none }
         return VolumeFinder(view.store, for: service).demand(at: position.slot, for: spec)
     }
 

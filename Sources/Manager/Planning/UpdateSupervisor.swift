@@ -114,8 +114,7 @@ struct UpdateSupervisor {
 
     /// A task of this spec that could not start, for a reason other than its node.
     func failedStart(at occupied: Occupied) -> StoredTask? {
-        guard view.store.level >= FeatureLevel.provenNodes else { return nil }
-        return occupied.tasks.first { $0.serviceRevision == revision && $0.neverBegan && $0.status?.nodeFault == nil }
+        occupied.tasks.first { $0.serviceRevision == revision && $0.neverBegan && $0.status?.nodeFault == nil }
     }
 
     /// The first task that the running update has started at a position. It shows when the position was replaced, so
@@ -361,7 +360,7 @@ struct UpdateSupervisor {
     /// Whether a task of this update ended by itself while it was watched, which lasts until the next batch is due.
     private func isFailure(_ task: StoredTask) -> Bool {
         guard task.hasEnded, case .failed = judge.verdict(on: task), let status = task.status else { return false }
-        let watch = view.store.level >= FeatureLevel.provenSpecs ? max(monitor, config.delayMilliseconds) : monitor
+        let watch = max(monitor, config.delayMilliseconds)
         return status.started == .zero || status.since <= status.started.adding(milliseconds: watch)
     }
 
