@@ -37,19 +37,6 @@ package struct BindGuards {
 
     private static let maxGuardedFolders = 256
 
-    /// Whether a task mounts an allowed path below another that is allowed for writing, which no earlier level admitted.
-    package func hasNestedBinds(_ task: StoredTask) -> Bool {
-        let sources = (task.spec?.program?.mounts ?? []).compactMap(\.bindPath)
-        guard !sources.isEmpty, store.level >= FeatureLevel.leavers else { return false }
-        let bounds = StackBounds(of: store.stack(of: task.serviceID), in: store)
-        let written = writableAllowances
-        return bounds.guardsBinds
-            && sources.contains { source in
-                bounds.has(.bind) { BindPath($0.value)?.allows(source) == true }
-                    && written.contains { $0.canRedirect(source) }
-            }
-    }
-
     private var writableAllowances: [BindPath] {
         store.allowances.flatMap { $0.value.allowances.filter { $0.kind == .bind }.compactMap { BindPath($0.value) } }
             .filter { !$0.isReadOnly }

@@ -17,7 +17,7 @@ extension ReplicatedStore {
         peer.nodeID = node.id
         peer.number = node.networkNumber
         peer.name = shownName(node)
-        peer.answersProbes = node.knowsPaths
+        peer.answersProbes = true
         peer.poolBase = nodePool == .usualNodePool ? 0 : nodePool.base.rawValue
         guard network.tunnelUnavailable.isEmpty, network.publicKey.count == 32 else { return peer }
         peer.publicKey = network.publicKey

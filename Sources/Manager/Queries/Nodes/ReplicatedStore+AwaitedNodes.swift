@@ -7,7 +7,7 @@ import Store
 extension ReplicatedStore {
     /// The name of a task's node if the task may still run there, unseen, and nobody has said that it does not.
     package func silentNode(of task: StoredTask) -> String? {
-        guard level >= FeatureLevel.keptData, !task.hasEnded || task.state == .orphaned else { return nil }
+        guard !task.hasEnded || task.state == .orphaned else { return nil }
         guard let node = nodes[task.nodeID] else { return cluster?.absentNodes.first { $0.id == task.nodeID }?.name }
         guard let status = node.status, status.state == .down, !node.isLost else { return nil }
         // A node that has been back since the task was orphaned has stopped it.

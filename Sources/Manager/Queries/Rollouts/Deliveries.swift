@@ -47,11 +47,6 @@ package struct Deliveries {
                     failure = Fault(
                         text: "it was left running, since its successor could not start: \(status.nextError)")
                 }
-            } else if line?.confirmed == true, line?.accepted == nil, due.accepted?.versions.isEmpty == false,
-                store.nodes[task.nodeID]?.description?.level ?? 0 < FeatureLevel.signingKeys
-            {
-                deliveryStatus = .behind(
-                    "conclaved on its node is too old for signing keys; upgrade or drain that node")
             } else if line?.confirms(due) != true {
                 deliveryStatus = .behind(.file(name: name, version: due.version, stage: line?.stage))
             }

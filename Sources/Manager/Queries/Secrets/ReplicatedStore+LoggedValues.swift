@@ -32,7 +32,7 @@ extension ReplicatedStore {
     /// Whether a node's report of a value in a log should be recorded. The task must be on that node and have that
     /// secret, so a node can't blame others, and the finding must be new.
     package func isNews(_ found: LoggedValue, from node: NodeID) -> Bool {
-        guard level >= FeatureLevel.maskedOutput, let task = task(found.taskID), task.nodeID == node,
+        guard let task = task(found.taskID), task.nodeID == node,
             task.spec.secretIDs.contains(found.secretID), let secret = secret(found.secretID),
             let version = secret[version: found.version]
         else { return false }

@@ -6,11 +6,9 @@ import Store
 // image pull shows whether it works. These queries say which nodes get it.
 
 extension ReplicatedStore {
-    /// The untried version of a registry login, if the node is recorded as allowed to receive it, and its release can
-    /// try it.
+    /// The untried version of a registry login, if the node is recorded as allowed to receive it.
     package func untriedLogin(_ id: SecretID, for node: NodeID) -> UInt64? {
         guard let number = secrets.shared(id)?.value.untriedVersion,
-            nodes[node]?.description?.level ?? 0 >= FeatureLevel.untriedLogins,
             exposures[CompositeKey(id, node)]?.versions.contains(where: { $0.contains(number) }) == true
         else { return nil }
         return number

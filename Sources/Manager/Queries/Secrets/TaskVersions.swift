@@ -45,13 +45,6 @@ package struct TaskVersions {
         return assigned
     }
 
-    /// Whether a node can be sent these versions. A running task's file may become a template, and a node of an older
-    /// release would hand the program its raw text.
-    package func canFillIn(_ versions: [SourceVersion], on node: NodeID) -> Bool {
-        store.nodes.shared(node)?.value.description?.level ?? 0 >= FeatureLevel.consumers
-            || versions.allSatisfy { given in templates(among: given).allSatisfy { $0 == given.previous } }
-    }
-
     private func templates(among given: SourceVersion) -> [UInt64] {
         guard store.templateUse.hasTemplate(given.source) else { return [] }
         let object = store.versioned(given.source)

@@ -62,7 +62,7 @@ package struct OldReader {
 extension VersionReaders {
     /// The tasks whose programs may still have another value than the completed one.
     package func oldReaders(of object: some Versioned, ledger: [TaskID: [HeldVersion]]) -> [OldReader] {
-        guard store.level >= FeatureLevel.logins, let present = object[version: object.completed] else { return [] }
+        guard let present = object[version: object.completed] else { return [] }
         return store.taskIDs(using: object.source).compactMap { id in
             guard let line = ledger[id]?[object.source], line.hasOpenedOther, line.opened != present.number,
                 let task = store.tasks[id],

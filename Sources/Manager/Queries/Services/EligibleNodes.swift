@@ -27,7 +27,7 @@ extension ReplicatedStore {
     /// Whether nodes with different processors could take a container of the service now. If so, a node for whose
     /// processor the image was not built may pass the task on to another.
     package func suitsSeveralProcessors(_ service: Service) -> Bool {
-        guard level >= FeatureLevel.processors, service.spec?.task?.container != nil else { return false }
+        guard service.spec?.task?.container != nil else { return false }
         let eligible = EligibleNodes(for: service, in: self)
         var first: String?
         return nodes.contains { _, node in

@@ -24,15 +24,11 @@ extension SuccessorProofs {
         let spec = service.spec?.task ?? TaskSpec()
         var placeholders = Placeholders(successor, service, on: node)
         let mounts = (spec.program?.mounts ?? []).compactMap { $0.outline(filledBy: &placeholders) }
-        successor.spec = TaskSpec { $0.program = ProgramSpec { $0.mounts = mounts.filter { $0.type == .bind } } }
-        // An earlier release would take a volume's name for a missing path, and checks neither devices nor ports.
-        if node.description?.level ?? 0 >= FeatureLevel.keptData {
-            successor.spec?.program?.mounts = mounts
-            successor.spec?.program?.devices = (spec.program?.devices ?? []).filter { PlaceName($0.source).isPath }
-            successor.ports = spec.hostPorts(besides: node.id == task.nodeID ? task.ports : [])
-            // Without the guard, a deployer could plant a link and learn from the proof whether its target exists.
-            successor.bindGuard = store.bindGuards.bindGuard(of: successor)
-        }
+        successor.spec = TaskSpec { $0.program = ProgramSpec { $0.mounts = mounts } }
+        successor.spec?.program?.devices = (spec.program?.devices ?? []).filter { PlaceName($0.source).isPath }
+        successor.ports = spec.hostPorts(besides: node.id == task.nodeID ? task.ports : [])
+        // Without the guard, a deployer could plant a link and learn from the proof whether its target exists.
+        successor.bindGuard = store.bindGuards.bindGuard(of: successor)
         addData(to: &successor, of: service, on: node)
         guard let container = spec.container else { return successor }
         successor.spec?.container = ContainerSpec {
@@ -50,7 +46,7 @@ extension SuccessorProofs {
 
     /// Adds the data that the node checks before a start, since its last report may be seconds old (M1).
     private func addData(to successor: inout StoredTask, of service: Service, on node: Node) {
-        guard store.level >= FeatureLevel.provenNodes, node.reportsKeptData, service.hasMounts else { return }
+        guard service.hasMounts else { return }
         var whole = successor
         whole.spec = service.spec?.task
         whole.desired = .running

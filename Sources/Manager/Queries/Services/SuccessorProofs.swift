@@ -20,7 +20,7 @@ package struct SuccessorProofs {
             task.serviceRevision != service.meta?.specRevision || !task.frozen.isEmpty,
             let own = store.nodes[task.nodeID]
         else { return nil }
-        guard own.provesSuccessors else { return earlierProof(for: task, service, on: own) }
+        guard own.provesSuccessors else { return nil }
         guard let spec = service.spec?.task, service.updateStatus?.isPaused != true,
             needsSuccessor(task, status, service, on: own),
             stopsBeforeSuccessor(task, of: service),
@@ -45,7 +45,6 @@ package struct SuccessorProofs {
         }
         let hasOtherLogin = login != nil && login?.secretID != task.spec?.container?.registry?.secretID
         let needsAssignment = node.id != own.id || hasOtherLogin
-        guard !needsAssignment || store.level >= FeatureLevel.successors else { return nil }
         return SuccessorProof(node: node, question: question, needsAssignment: needsAssignment)
     }
 
@@ -56,8 +55,7 @@ package struct SuccessorProofs {
 
     /// Whether `task.successorNode` was chosen for the present change, and not for an earlier one.
     package func hasSuccessorNode(_ task: StoredTask, of service: Service) -> Bool {
-        store.level >= FeatureLevel.provenNodes && task.successorNode != .none
-            && task.meta?.revision ?? .zero > successorRevision(of: task, service)
+        task.successorNode != .none && task.meta?.revision ?? .zero > successorRevision(of: task, service)
     }
 
     /// Whether the answer in a task's status is the last word: after another node's failure, its own node is asked.
@@ -77,20 +75,6 @@ package struct SuccessorProofs {
             service.meta?.specRevision != task.serviceRevision
                 && [.updating, .rollbackStarted].contains(service.updateStatus?.state)
         } == true
-    }
-
-    /// A node of an earlier release only fetches the image, and with the old task's version of the login.
-    private func earlierProof(for task: StoredTask, _ service: Service, on node: Node) -> SuccessorProof? {
-        guard node.description?.fetchesAhead == true, service.hold == nil, let question = service.nextImage(for: task),
-            service.spec?.task?.allows(node) == true
-        else { return nil }
-        if let login = service.spec?.task?.container?.registry {
-            let source = Source.secret(login.secretID)
-            guard task.frozen[source] == nil, task.spec?.container?.registry?.version == login.version else {
-                return nil
-            }
-        }
-        return SuccessorProof(node: node, question: question, needsAssignment: false)
     }
 
     /// Whether the task must be replaced: for a new version of a secret or config, for a new spec that is not held

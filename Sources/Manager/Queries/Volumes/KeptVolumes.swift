@@ -28,15 +28,14 @@ package struct KeptVolumes {
         all = known.sorted { rank($0) < rank($1) }
     }
 
-    /// The reported volumes that the service's own records lack. It records nothing below level 13, and nothing of a
-    /// node that runs an earlier release. Such a node examines no volume, and removes only the empty ones.
+    /// The reported volumes that the service's own records lack. It records nothing of a worker that is refused for
+    /// its old release, but that worker's last report still tells where the data is. Such a worker has examined no
+    /// volume, and has removed only the empty ones.
     private var unrecorded: [KeptVolume] {
         guard service.hasOneReplica else { return [] }
         return store.reportedVolumes(of: service).compactMap { row in
-            let isExamined = node(of: row)?.reportsKeptData == true
-            let isTooEarlyToRecord = store.level < FeatureLevel.keptData && row.mayBeWritten
-            guard !isExamined || isTooEarlyToRecord else { return nil }
-            let hasOutlivedItsTask = !isExamined && !row.isInUse
+            guard node(of: row)?.reportsKeptData != true else { return nil }
+            let hasOutlivedItsTask = !row.isInUse
             var volume = row
             volume.isWritten = row.isWritten || hasOutlivedItsTask
             return volume
@@ -93,12 +92,10 @@ package struct KeptVolumes {
 
     /// The volume that a slot's running task has, and that its successor is expected to get.
     package func handedOn(at slot: UInt64) -> KeptVolume? {
-        guard store.level >= FeatureLevel.keptData else { return nil }
         let covered = (service.spec?.task?.program?.mounts ?? []).filter { !$0.source.isEmpty }
             .map { PlaceName.normalised(path: $0.target) }
         return volumes(at: slot).last { volume in
             volume.isInUse && volume.isHandedOn && !covered.contains(volume.target) && store.dataPlaces.isAtHand(volume)
-                && node(of: volume)?.reportsKeptData == true
         }
     }
 

@@ -23,7 +23,7 @@ extension Service {
 extension ReplicatedStore {
     /// The places on which the nodes report only if there is room, to show shares, other writers and missing sources.
     package func sharedWatchedPlaces(of service: Service) -> [String] {
-        guard level >= FeatureLevel.keptData, service.kind != .grant, let spec = service.spec?.task else { return [] }
+        guard service.kind != .grant, let spec = service.spec?.task else { return [] }
         return spec.plainPlaces + spec.plainPaths
     }
 }

@@ -17,8 +17,7 @@ extension ReplicatedStore {
                 return volumeHomes.count < StoreLimits.volumeHomes
             }
             guard home.place?.nodeID == node.id else { return !isUsed(volume, home.place?.nodeID ?? .none) }
-            let isLeftOrDoubted = home.isLeft || home.doubtedAt != .zero
-            let needsConfirming = level >= FeatureLevel.places && isLeftOrDoubted
+            let needsConfirming = home.isLeft || home.doubtedAt != .zero
             if home.claimedBy != .none || needsConfirming { return true }
             return home.place != DataPlaces.homeNode(of: task, service, on: node)
                 && VolumeFinder(self, for: service).suits(node)

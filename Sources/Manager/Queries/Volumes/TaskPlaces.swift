@@ -15,7 +15,7 @@ package struct TaskPlaces {
     /// A task's own places, each with the *identity* that its node must find: a number that tells the data from
     /// anything else of that name; 0: any will do.
     package func expectedPlaces(of task: StoredTask) -> [PlaceFacts] {
-        guard store.level >= FeatureLevel.places, let service = serviceWithMounts(of: task) else { return [] }
+        guard let service = serviceWithMounts(of: task) else { return [] }
         return store.dataPlaces.data(of: task, service).ownPlaces.map { place in
             let home =
                 store.dataPlaces.isRemote(place) || service.shares.contains(place)
@@ -30,9 +30,7 @@ package struct TaskPlaces {
     /// Whether a task got its node before the cluster was restored from a backup or recovered, and needs a place whose node
     /// has not been confirmed since. The data may have moved after the backup was taken, so the task must not start there.
     package func predatesDoubt(_ task: StoredTask) -> Bool {
-        guard store.wasRecreated, store.level >= FeatureLevel.places, let service = serviceWithMounts(of: task) else {
-            return false
-        }
+        guard store.wasRecreated, let service = serviceWithMounts(of: task) else { return false }
         return store.dataPlaces.data(of: task, service).ownPlaces.contains { place in
             service.volumePolicy(for: place) == .wait
                 && task.meta?.revision ?? .zero < store.volumeHomes[CompositeKey(place, service.name)]?.doubtedAt
@@ -45,7 +43,7 @@ package struct TaskPlaces {
     package struct VolumeTraits: Equatable, Sendable {
         /// Whether it is a container, and one of several replicas.
         package var hasPeers = false
-        /// `nil`: the cluster is below level 13, or the task is no replica's container.
+        /// `nil`: the task is no replica's container.
         package var rules: VolumeRules?
         package init() {}
     }
@@ -56,7 +54,7 @@ package struct TaskPlaces {
             return traits
         }
         traits.hasPeers = !service.value.hasOneReplica || hasOtherPlacedSlot(task)
-        if store.level >= FeatureLevel.keptData { traits.rules = service.value.volumeRules }
+        traits.rules = service.value.volumeRules
         return traits
     }
 
@@ -75,8 +73,7 @@ package struct TaskPlaces {
     /// The rules for a task's node: those of its traits, and what the node checks before the start.
     package func volumeRules(of task: StoredTask, _ traits: VolumeTraits) -> VolumeRules? {
         let hasMounts = task.spec?.program?.mounts.isEmpty == false
-        guard store.level >= FeatureLevel.keptData, task.isActive,
-            hasMounts || store.indexes.services.withKeptVolumes[task.serviceID] != nil,
+        guard task.isActive, hasMounts || store.indexes.services.withKeptVolumes[task.serviceID] != nil,
             let service = store.services[task.serviceID]
         else { return traits.rules }
         var rules = traits.rules ?? service.volumeRules

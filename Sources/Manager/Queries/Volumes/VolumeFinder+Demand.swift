@@ -105,7 +105,7 @@ extension VolumeFinder {
     /// The sources that a task may use only on a node where they are network shares. A mount point without its share
     /// looks like an empty folder, and would take what the task writes.
     package func requiredShares(of spec: TaskSpec?) -> [String] {
-        guard store.level >= FeatureLevel.keptData, let spec else { return [] }
+        guard let spec else { return [] }
         return spec.plainPlaces.filter { source in
             guard service.volumePolicy(for: source) == .wait else { return false }
             if service.shares.contains(source) { return true }

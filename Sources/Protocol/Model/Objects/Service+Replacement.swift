@@ -37,7 +37,7 @@ extension StoredTask {
 extension Node {
     /// Whether the node answers a `NextImage` with a `successor`.
     package var provesSuccessors: Bool {
-        description?.fetchesAhead == true && description?.level ?? 0 >= FeatureLevel.successors
+        description?.fetchesAhead == true
     }
 }
 
