@@ -145,8 +145,8 @@ func `dead engines and full disks roll back no good change`(seed: Int) {
     #expect(throws: Never.self) { try ClusterSimulation(seed: UInt64(seed), managers: 1).changeUnderSickNodes() }
 }
 
-/// In this seed the manager holds the cluster at the lowest level.
-@Test func `updates end while the cluster is still at an early level`() {
+/// In this seed the manager holds the cluster at the previous release's level.
+@Test func `updates end while the cluster is still at the previous level`() {
     #expect(throws: Never.self) { try ClusterSimulation(seed: 864_861_377, managers: 1).changeUnderSickNodes() }
 }
 

@@ -279,14 +279,7 @@ extension ClusterSimulation {
 
     /// Whether faults have made every task fail with a secret's newest value, which then does not complete.
     private func wasTakenBack(_ secret: String) -> Bool {
-        guard let store = managers.first?.daemon?.store, let newest = store.secret(named: secret)?.newest else {
-            return false
-        }
-        // A cluster that is still below level 6 does not mark the version, so only its rollout tells.
-        return newest.rolledBack
-            || store.rollouts.contains { _, rollout in
-                rollout.state == .rolledBack && rollout.name == secret && rollout.steps.first?.to == newest.number
-            }
+        managers.first?.daemon?.store?.secret(named: secret)?.newest?.rolledBack == true
     }
 
     /// Compares a service's tasks and their files with its replica count and the newest values.

@@ -112,7 +112,7 @@ extension ClusterSimulation {
         guard rollout?.state == .completed else { throw failure("a verified restart fails: \(rollout?.message ?? "")") }
     }
 
-    /// The first part may have left managers on an earlier release, and a completed value that ends every task. The second
+    /// The first part may have left managers on the previous release, and a completed value that ends every task. The second
     /// part needs a known start, so this upgrades the managers and rolls out good values.
     private func restoreGoodValues(_ checks: RotationChecks, _ rotator: SimulatedRotator) throws(Failure) {
         for manager in managers where checks.store.level < FeatureLevel.own {

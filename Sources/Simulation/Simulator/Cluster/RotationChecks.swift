@@ -238,7 +238,6 @@ final class RotationChecks: ProgramBehaviour {
 
     func checkStore(_ new: ReplicatedStore) {
         guard new.index > store.index else { return }
-        if store.level < FeatureLevel.sets { waived = new.index }
         store = new
         for object in (new.allSecrets as [any Versioned]) + new.allConfigs {
             allowances["\(object.name)@\(object.completed)", default: [:]][.none] = Int(Int32.max)

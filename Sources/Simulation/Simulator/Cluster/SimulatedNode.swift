@@ -31,7 +31,7 @@ final class SimulatedNode: SimulatedLife {
 
     /// The daemon's `--peer` options.
     var peers: [(manager: String, address: String)] = []
-    /// Whether the next daemon offers only the level of the version before; the restart after it is its upgrade.
+    /// Whether the next daemon offers only the level of the previous release; the restart after it is its upgrade.
     var isOutdated = false
     /// The node's identity and keyring when it was last seen running, and so on its disk.
     var keys: KeyHolder?
@@ -71,7 +71,7 @@ final class SimulatedNode: SimulatedLife {
             listen: .tcp(host: host.address, port: 7377), advertise: "", socket: Self.socket, socketGroup: nil,
             stateDirectory: Self.state, name: host.name)
         settings.peers = peers
-        if isOutdated { settings.heldLevel = FeatureLevel.lowest }
+        if isOutdated { settings.heldLevel = FeatureLevel.previous }
         isOutdated = false
         var options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
         options.boot = "\(host.boots)"

@@ -218,9 +218,7 @@ final class SimulatedRotator {
     private func randomReaction(to name: String) -> Reaction? {
         var reaction = Reaction()
         switch world.below(7) {
-        case 0:
-            reaction.restart = true
-            if store.level < FeatureLevel.consumers { return reaction }
+        case 0: reaction.restart = true
         case 1, 2: reaction.signal = "HUP"
         case 3, 4: reaction.command = ["reload"]
         default: break
@@ -251,7 +249,7 @@ final class SimulatedRotator {
             $0.spec = ConfigSpec {
                 $0.name = "conf"
                 $0.labels = Self.labels
-                if store.level >= FeatureLevel.consumers, !isRestless || serial % 3 > 0 { $0.templating = .golang }
+                if !isRestless || serial % 3 > 0 { $0.templating = .golang }
             }
             $0.data = Bytes(utf8: "conf \(serial) \(quality)" + SimulatedTemplate.text)
         }
@@ -260,9 +258,7 @@ final class SimulatedRotator {
 
     /// A spec with random reactions: for each file, or for the service and some of its files.
     private func serviceSpec(_ name: String) -> ServiceSpec {
-        let shared = store.level >= FeatureLevel.sets && world.below(2) == 0 ? randomReaction(to: "all") : nil
-        // Before level 9, a file's own verification is refused if the service restarts its tasks.
-        guard shared?.restart != true || store.level >= FeatureLevel.consumers else { return serviceSpec(name, shared) }
+        let shared = world.below(2) == 0 ? randomReaction(to: "all") : nil
         return serviceSpec(name, shared) { [self] in shared == nil || world.below(4) == 0 ? randomReaction(to: $0) : nil
         }
     }
@@ -284,7 +280,7 @@ final class SimulatedRotator {
             }
         }
         let password = Optional(TaskSpec { $0.program = program }).files[0]
-        if password.reaction?.restart == true, store.level >= FeatureLevel.consumers, world.below(2) == 0 {
+        if password.reaction?.restart == true, world.below(2) == 0 {
             program.secrets[0].target = FileTarget(variable: "db")
         }
         program.configs = [
@@ -294,7 +290,7 @@ final class SimulatedRotator {
                 $0.reaction = reaction("conf")
             }
         ]
-        if store.level >= FeatureLevel.consumers, (program.secrets[0].reaction ?? shared)?.restart == true {
+        if (program.secrets[0].reaction ?? shared)?.restart == true {
             program.environment = ["url=" + SimulatedTemplate.text]
         }
         let replicas = kind.ends ? 1 : 1 + world.below(2)
