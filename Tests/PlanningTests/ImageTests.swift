@@ -48,7 +48,7 @@ import Wire
 
     @Test func `a task runs until its node has the next image`() throws {
         var world = world()
-        for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], fetchesAhead: true) }
+        world.scriptedProvers = [World.node(1), World.node(2)]
         let old = world.running.sorted { $0.slot < $1.slot }
         var next = spec(replicas: 2)
         next.task?.container?.image = "app:2"
@@ -70,7 +70,7 @@ import Wire
     @Test(arguments: [FailureAction.pause, .rollback, .continue])
     func `a failed pull stops no task, whatever the failure action`(action: FailureAction) throws {
         var world = world()
-        for node: UInt64 in [1, 2] { world.set(node, .ready, runners: ["container"], fetchesAhead: true) }
+        world.scriptedProvers = [World.node(1), World.node(2)]
         let old = Set(world.running.map(\.id))
         var next = spec(replicas: 2)
         next.task?.container?.image = "app:typo"

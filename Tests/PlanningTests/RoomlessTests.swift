@@ -35,11 +35,11 @@ struct RoomlessTests {
         #expect(world.running.map(\.spec?.forceUpdate) == [1] && world.status?.state == .completed)
     }
 
-    @Test mutating func `updates that no node takes cost one replica in all`() {
+    @Test mutating func `updates that no node takes cost no replica`() {
         for zone in ["x", "y", "z"] {
             world.editSpec { $0.task?.placement?.constraints = ["node.labels.zone==\(zone)"] }
             world.pass(milliseconds: 100_000)
-            #expect(world.running.count == 1 && world.status?.state == .paused)
+            #expect(world.running.count == 2 && world.status?.state == .paused)
         }
     }
 

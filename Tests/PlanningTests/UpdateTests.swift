@@ -357,9 +357,10 @@ import Wire
         #expect(world.running.count == 2)
     }
 
-    @Test func `an update whose task finds no node does not wait for ever`() {
+    @Test func `a start-first update whose task finds no node does not wait for ever`() {
         var world = settled(World.spec(replicas: 2))
-        world.update(World.spec(replicas: 2, force: 1, constraints: ["node.labels.none==1"]))
+        let pace = World.config(order: .startFirst)
+        world.update(World.spec(replicas: 2, force: 1, constraints: ["node.labels.none==1"], update: pace))
         world.settle(590)
         #expect(world.status?.state == .updating)
         world.settle(60)
@@ -445,11 +446,12 @@ import Wire
     func `a stuck position holds up no other if its failure does not end the update`(
         action: FailureAction, ratio: Double
     ) {
-        let spec = World.spec(replicas: 2, update: World.config(action: action, ratio: ratio))
+        let spec = World.spec(replicas: 2, update: World.config(action: action, ratio: ratio, order: .startFirst))
         var world = settled(spec)
         world.update(changed(spec) { $0.task?.placement?.constraints = ["node.labels.none==1"] })
-        #expect(world.settle(within: 1400) { $0.status?.state == .completed })
-        #expect(world.running.isEmpty)
+        #expect(world.settle(within: 1400) { $0.status?.state == .paused })
+        #expect(["could not replace web.1", "web.2"].allSatisfy { world.status?.message.contains($0) == true })
+        #expect(world.running.count == 2)
     }
 
     // MARK: - Nodes in the middle of an update

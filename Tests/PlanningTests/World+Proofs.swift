@@ -6,7 +6,7 @@ import Wire
 @testable import Store
 
 extension World {
-    /// Nodes that prove successors, of which only the first has run the service's tasks so far.
+    /// Nodes whose proofs the test gives, of which only the first has run the service's tasks so far.
     init(provers: UInt64, piledWith spec: ServiceSpec) {
         self.init(engines: provers)
         for number in 1...provers { report(number, volumes: [], places: []) }
@@ -24,6 +24,29 @@ extension World {
         return spec
     }
 
+    /// The proof that a node has been asked for beside a task, and has not given yet.
+    private func openProof(beside task: StoredTask) -> SuccessorProof? {
+        guard let status = observed[task.id], let proof = store.successorProofs.successorProof(for: task, status),
+            !proof.needsAssignment || task.successorNode == proof.node.id, status.nextRevision < proof.question.revision
+        else { return nil }
+        return proof
+    }
+
+    /// Lets every node that is not among `scriptedProvers` pass its proofs.
+    ///
+    /// - Returns: whether there were any.
+    mutating func passProofs() -> Bool {
+        var hasPassed = false
+        for task in store.allTasks {
+            guard let proof = openProof(beside: task), isHeard(proof.node.id), !scriptedProvers.contains(proof.node.id)
+            else { continue }
+            observed[task.id]?.nextRevision = proof.question.revision
+            changedTasks.insert(task.id)
+            hasPassed = true
+        }
+        return hasPassed
+    }
+
     /// Lets the nodes answer their questions about successors while time passes.
     ///
     /// - Parameter error: gets the numbers of the node and the slot; empty: the proof passes.
@@ -33,10 +56,7 @@ extension World {
         var least = running.count
         for _ in 0..<steps {
             for task in running {
-                guard let proof = store.successorProofs.successorProof(for: task, observed[task.id]),
-                    !proof.needsAssignment || task.successorNode == proof.node.id,
-                    observed[task.id]?.nextRevision ?? .zero < proof.question.revision
-                else { continue }
+                guard let proof = openProof(beside: task) else { continue }
                 observed[task.id]?.nextRevision = proof.question.revision
                 observed[task.id]?.nextError = error(proof.node.id.high, task.slot)
                 changedTasks.insert(task.id)

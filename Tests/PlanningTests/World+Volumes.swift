@@ -14,7 +14,7 @@ extension World {
 
     /// Makes a node ready, with these volumes in its engine.
     ///
-    /// - Parameter places: if given, the node is of a release that reports on places and proves successors.
+    /// - Parameter places: if given, the node reports on places, and the test gives its proofs.
     mutating func report(
         _ number: UInt64, volumes: [String], remote: [String] = [], places: [PlaceFacts]? = nil,
         kept: [KeptVolume] = [],
@@ -25,13 +25,12 @@ extension World {
         observation.description = NodeDescription {
             ($0.hostname, $0.runners, $0.level) = ("n\(number)", ["process", "container"], FeatureLevel.own)
             $0.volumes = NodeVolumes { ($0.local, $0.remote) = (volumes, remote) }
-            ($0.places, $0.fetchesAhead) = (
-                places.map { rows in NodePlaces { ($0.rows, $0.kept) = (rows, kept) } }, places != nil
-            )
+            $0.places = places.map { rows in NodePlaces { ($0.rows, $0.kept) = (rows, kept) } }
         }
         observation.description?.places?.keptDisk = disk
         observation.description?.places?.answered = store.node(Self.node(number))?.askedAt ?? .zero
         silent.remove(observation.id)
+        if places == nil { scriptedProvers.remove(observation.id) } else { scriptedProvers.insert(observation.id) }
         run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
     }
 

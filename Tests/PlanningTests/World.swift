@@ -49,6 +49,8 @@ struct World {
     var failing: Set<NodeID> = []
     /// Nodes that are cut off: their programs keep running, but they send no reports.
     var silent: Set<NodeID> = []
+    /// Nodes whose proofs of successors the test gives. The other nodes pass each proof at once.
+    var scriptedProvers: Set<NodeID> = []
     /// The nodes that the planner is told are silent; `nil`: there never were any. It polls for their return.
     var overdue: Set<NodeID>?
     /// Nodes that have not reported their tasks to this leader yet, and when they will.
@@ -109,7 +111,7 @@ struct World {
         unheard.isEmpty ? observed : observed.filter { unheard[store.task($0.key)?.nodeID ?? .none] == nil }
     }
 
-    private func isHeard(_ node: NodeID) -> Bool { !silent.contains(node) && unheard[node] == nil }
+    func isHeard(_ node: NodeID) -> Bool { !silent.contains(node) && unheard[node] == nil }
 
     private mutating func register() {
         for (node, time) in unheard where time <= now {
@@ -151,8 +153,7 @@ struct World {
 
 extension World {
     mutating func set(
-        _ number: UInt64, _ state: NodeState, cpu: UInt64 = 0, memory: UInt64 = 0, runners: [String] = ["process"],
-        fetchesAhead: Bool = false
+        _ number: UInt64, _ state: NodeState, cpu: UInt64 = 0, memory: UInt64 = 0, runners: [String] = ["process"]
     ) {
         var observation = NodeObservation()
         observation.id = Self.node(number)
@@ -164,7 +165,6 @@ extension World {
                 $0.memoryBytes = memory
                 $0.runners = runners
                 $0.level = FeatureLevel.own
-                $0.fetchesAhead = fetchesAhead
             }
         }
         run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
@@ -286,7 +286,7 @@ extension World {
             changedTasks = []
             (wakeAt, seen) = (plan.wakeAt, store.index)
             if let wakeAt, wakeAt <= now { fault("P3: the planner asks to be woken at once") }
-            guard !plan.isEmpty else { if plan.isPartial { continue } else { return } }
+            guard !plan.isEmpty else { if plan.isPartial || passProofs() { continue } else { return } }
             let earlier = self
             defer { check(since: earlier) }
             let before = store.index

@@ -46,8 +46,8 @@ extension Orchestrator {
     /// Whether a task that had served has crashed, or was lost with its host, while the update was still fetching the
     /// new image.
     private func wasLostDuringPull(_ task: StoredTask, _ supervisor: UpdateSupervisor) -> Bool {
-        guard view.store.node(task.nodeID)?.provesSuccessors == true,
-            !supervisor.startsFirst, !supervisor.spec.isOfSameImage(as: task.spec), PositionHistory.hasServed(task)
+        guard view.store.node(task.nodeID) != nil, !supervisor.startsFirst,
+            !supervisor.spec.isOfSameImage(as: task.spec), PositionHistory.hasServed(task)
         else { return false }
         return RestartSupervisor.endedByItself(task) || task.state == .orphaned || task.status?.reason == .hostShutDown
     }

@@ -81,20 +81,17 @@ extension UpdateSupervisor {
 
     /// Whether the new constraints exclude every node, including those that are away.
     private func suitsNoNode(_ task: StoredTask) -> Bool {
-        guard !startsFirst, task.slot > 0, task.spec?.placement?.constraints != spec.placement?.constraints,
-            view.store.sharedNode(task.nodeID)?.value.provesSuccessors == true
-        else { return false }
+        guard !startsFirst, task.slot > 0, task.spec?.placement?.constraints != spec.placement?.constraints else {
+            return false
+        }
         return !view.store.nodes.contains { _, node in spec.allows(node) }
     }
 
     // MARK: - The successor's node
 
-    /// Whether the successor's node is chosen in advance. It is if the task must stop first, and its node's release
-    /// gives proofs.
+    /// Whether the successor's node is chosen in advance. It is if the task must stop first.
     private func choosesNode(for task: StoredTask) -> Bool {
-        !task.isStep
-            && view.store.sharedNode(task.nodeID)?.value.provesSuccessors == true
-            && view.store.successorProofs.stopsBeforeSuccessor(task, of: service)
+        !task.isStep && view.store.successorProofs.stopsBeforeSuccessor(task, of: service)
     }
 
     /// The node that the scheduler would choose if the task were gone, so that an update spreads the replicas again. If
@@ -106,9 +103,6 @@ extension UpdateSupervisor {
         if view.store.successorProofs.hasSuccessorNode(task, of: service) {
             let hasFailed = status.nextRevision >= task.successorAsked && !status.nextError.isEmpty
             preferred = hasFailed ? [task.nodeID, task.successorNode] : [task.successorNode, task.nodeID]
-        } else if view.store.nodes.contains(where: { $1.takesTasks && !$1.provesSuccessors }) {
-            // A node of an earlier release would get the successor without a proof.
-            preferred = [task.nodeID]
         }
         var scheduler = decision.scheduler.take() ?? makeScheduler(positions)
         defer { decision.scheduler = scheduler }

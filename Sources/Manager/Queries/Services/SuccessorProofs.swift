@@ -11,7 +11,7 @@ package struct SuccessorProofs {
     let store: ReplicatedStore
 
     /// The proof that must precede the task's stop. `nil`: the task stays, or its successor starts first, or nothing
-    /// needs to be proved, or no node can do that.
+    /// needs to be proved, or no node could take the successor.
     ///
     /// - Parameter status: the task's current status.
     package func successorProof(for task: StoredTask, _ status: TaskStatus?) -> SuccessorProof? {
@@ -20,11 +20,10 @@ package struct SuccessorProofs {
             task.serviceRevision != service.meta?.specRevision || !task.frozen.isEmpty,
             let own = store.nodes[task.nodeID]
         else { return nil }
-        guard own.provesSuccessors else { return nil }
         guard let spec = service.spec?.task, service.updateStatus?.isPaused != true,
             needsSuccessor(task, status, service, on: own),
             stopsBeforeSuccessor(task, of: service),
-            let node = successorNode(of: task, service), node.provesSuccessors
+            let node = successorNode(of: task, service)
         else { return nil }
         var question = NextImage()
         question.taskID = task.id

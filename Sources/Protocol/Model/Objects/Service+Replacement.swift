@@ -34,13 +34,6 @@ extension StoredTask {
     package var isBegunMigration: Bool { isStep && nodeID != .none }
 }
 
-extension Node {
-    /// Whether the node answers a `NextImage` with a `successor`.
-    package var provesSuccessors: Bool {
-        description?.fetchesAhead == true
-    }
-}
-
 extension UpdateStatus {
     package var isPaused: Bool { state == .paused || state == .rollbackPaused }
 }
