@@ -143,6 +143,7 @@ final class ManagerBench {
         register.sealKey = Bytes([UInt8](repeating: 5, count: 32))
         var description = NodeDescription()
         description.runners = ["process"]
+        description.level = FeatureLevel.own
         register.description = description
         change(&register)
         receive(.register, from: channelEnd, register)

@@ -121,7 +121,7 @@ struct ExitHistoryTests {
         }
     }
 
-    @Test func `a service from before the upgrade is no problem, but its tasks show enough for advice`() throws {
+    @Test func `a service of an earlier level is a problem only from level 14 on, but its tasks show enough for advice`() throws {
         var scene = Scene(level: 12)
         scene.world.run(.raiseLevel(RaiseLevel { $0.level = 13 }))
         try scene.end(times: 6)
@@ -130,6 +130,9 @@ struct ExitHistoryTests {
         #expect(scene.problems.isEmpty && QuickExits.count(among: tasks, of: service, at: scene.world.now) >= 3)
         scene.wait(minutes: 15)
         #expect(QuickExits.count(among: tasks, of: service, at: scene.world.now) == 0)
+        scene.world.run(.raiseLevel(RaiseLevel { $0.level = 14 }))
+        try scene.end(times: 7)
+        #expect(scene.problems.map(\.knownCode) == [.serviceKeepsEnding])
     }
 
     @Test(arguments: [(UInt64(1), 1), (15, 0)])

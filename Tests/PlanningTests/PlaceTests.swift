@@ -85,14 +85,6 @@ struct PlaceTests {
         #expect(Mount { ($0.type, $0.source) = (.bind, "/srv//./a/") }.place == "/srv/a")
     }
 
-    @Test func `a service from before the upgrade moves as it did, and its owner is asked`() {
-        var world = started(on: [Self.folder(), Self.folder(), Self.folder()], level: 11)
-        #expect(world.problems.map(\.knownCode) == [.volumePolicyUnset])
-        world.set(1, .drain)
-        world.settle()
-        #expect(world.nodeNumbers == [2] && world.problems.contains { $0.knownCode == .volumeLeftBehind })
-    }
-
     @Test(arguments: [false, true])
     func `a folder that was made anew waits for its owner, and one that returns does not`(returns: Bool) {
         var world = onSecond

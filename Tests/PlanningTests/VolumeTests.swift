@@ -10,12 +10,10 @@ import Wire
 
 /// A task stays with its data (M1).
 struct VolumeTests {
-    /// - Parameter level: the level at which the service is created. It runs at level 13 or above.
-    private func settled(_ spec: ServiceSpec = World.database(), level: UInt32 = FeatureLevel.own) -> World {
-        var world = World(engines: 3, level: level)
+    private func settled(_ spec: ServiceSpec = World.database()) -> World {
+        var world = World(engines: 3)
         world.set(1, .pause)
         world.create(spec)
-        if level < 13 { world.run(.raiseLevel(RaiseLevel { $0.level = 13 })) }
         world.settle()
         world.set(1, .active)
         return world
@@ -196,19 +194,11 @@ struct VolumeTests {
         #expect(world.problems.isEmpty)
     }
 
-    @Test func `an earlier service asks for a choice, moves without one, and names the data`() {
-        var world = settled(level: 10)
-        let before = world.taskIDs
-        #expect(world.problems.map(\.knownCode) == [.volumePolicyUnset])
-        var chosen = world
-        chosen.editSpec { $0.labels[VolumePolicy.label] = "wait" }
-        chosen.settle()
-        #expect(chosen.taskIDs == before && chosen.problems.isEmpty)
-        chosen.set(2, .drain)
-        world.set(2, .drain)
-        chosen.settle()
-        world.settle()
-        #expect(chosen.nodeNumbers == [] && world.nodeNumbers == [1])
+    @Test func `a task that its constraints send elsewhere has a problem that names its data`() {
+        var world = settled()
+        world.editSpec { $0.task?.placement?.constraints = ["node.hostname==n1"] }
+        world.settle(120)
+        #expect(world.nodeNumbers == [1])
         world.report(2, volumes: ["data"])
         #expect(world.problems.contains { $0.sentence.hasSuffix("the data of volume data has stayed on node n2") })
         world.report(2, volumes: [])

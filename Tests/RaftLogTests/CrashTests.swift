@@ -154,7 +154,7 @@ struct SnapshotTests {
     }
 
     @Test func `a snapshot has the format that the releases of its level read, and both give the same stream`() throws {
-        let streams = try [(FeatureLevel.unhashedSnapshots - 1, 1), (FeatureLevel.unhashedSnapshots, 2)].map {
+        let streams = try [(12, 1), (13, 2)].map {
             (level: UInt32, version: UInt32) in
             let bench = Bench()
             let mark = try bench.snapshot(9, pieces: pieces(), level: level)

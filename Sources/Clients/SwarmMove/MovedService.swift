@@ -71,7 +71,7 @@ package struct MovedService: Equatable {
     /// The places that belong to the task of one slot.
     package func data(at slot: UInt64) -> TaskData {
         let spec = try? service.convertSpec(nodes: [:])
-        return TaskData(spec?.task, slot: slot, of: Service { $0.spec = spec }, level: FeatureLevel.own)
+        return TaskData(spec?.task, slot: slot, of: Service { $0.spec = spec })
     }
 
     // MARK: - Its specs

@@ -51,7 +51,6 @@ extension Dispatcher {
                 status.state.isReported
             else { continue }
             if task.kind != .grant || status.state.hasEnded { status.folder = nil }
-            if status.fault?.reason == .unhealthy, !store.masksOutput(node) { status.dropOutputs() }
             if let answer = successors.answers[task.id] { status.takeProof(from: answer) }
             let known = observed[task.id]
             // Within a session a task's state only advances.
@@ -142,7 +141,6 @@ extension Dispatcher {
                     || task.spec.configIDs.contains(version.configID)
             else { continue }
             var version = version
-            if !version.commandOutput.isEmpty, !store.masksOutput(node) { version.dropOutputs() }
             version.error = version.error.prefix(bytes: Limits.sentenceBytes / 2)
             version.commandOutput = ProgramOutput(
                 version.commandOutput.revealed.prefix(bytes: Limits.sentenceBytes / 2))

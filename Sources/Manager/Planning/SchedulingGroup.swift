@@ -54,7 +54,7 @@ struct SchedulingGroup {
         refused.runner = task.spec?.runner ?? ""
         let constraints = task.spec?.constraints ?? []
         let labels = (task.spec?.placement?.spread ?? []).compactMap { try? SpreadLabel($0) }
-        let level = store.nodeLevel(of: task.spec)
+        let level = task.spec.nodeLevel
         let addresses = store.addressRules
         let owner = task.spec?.program?.mounts.isEmpty == false ? store.service(task.serviceID) : nil
         let shares = owner.map { VolumeFinder(store, for: $0).requiredShares(of: task.spec) } ?? []

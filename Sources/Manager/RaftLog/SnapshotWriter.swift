@@ -49,7 +49,7 @@ package final class SnapshotWriter: @unchecked Sendable {
         let fileID = FileID(random: &random)
         let fileKey = LogKeys.deriveFileKey(key, fileID, identity, personal: SnapshotFile.personal)
         header = SnapshotFile(
-            isHashed: level < FeatureLevel.unhashedSnapshots, keyID: key.id, fileID: fileID, index: head.index,
+            isHashed: EarlierRules(level: level).hashesSnapshots, keyID: key.id, fileID: fileID, index: head.index,
             term: head.term, commitment: fileKey.commitment)
         let page = header.page(identity)
         seal = SnapshotSeal(page: Bytes(page), fileKey)

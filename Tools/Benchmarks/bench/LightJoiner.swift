@@ -67,6 +67,7 @@ extension NodeDescription {
             $0.os = "linux"
             $0.architecture = "x86_64"
             $0.runners = ["process"]
+            $0.level = FeatureLevel.own
         }
     }
 }

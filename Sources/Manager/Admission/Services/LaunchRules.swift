@@ -19,7 +19,7 @@ package struct LaunchRules {
         task = spec.task ?? TaskSpec()
         let written = task.program ?? ProgramSpec()
         // Apply refuses a malformed placeholder.
-        program = (try? Placeholders(tryOut: spec, level: FeatureLevel.own).filled(written)) ?? written
+        program = (try? Placeholders(tryOut: spec).filled(written)) ?? written
         checkCommands()
         checkPaths()
         checkOwners()

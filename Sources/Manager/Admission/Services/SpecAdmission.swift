@@ -22,7 +22,7 @@ package enum SpecAdmission {
         // A spec that apply would refuse anyway gets apply's message and code.
         do throws(Failure) {
             try TaskSpecRules.checkTaskSpec(task)
-            _ = try Placeholders(tryOut: spec, level: store.level).filled(task.program ?? ProgramSpec())
+            _ = try Placeholders(tryOut: spec).filled(task.program ?? ProgramSpec())
         } catch {
             throw error.bounded
         }

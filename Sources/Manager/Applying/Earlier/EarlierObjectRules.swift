@@ -13,8 +13,7 @@ enum EarlierObjectRules {
         for var service in tx.store.services.values where service.kind != .grant && service.earlier.hasOtherDefaults {
             service.seesEngineSwarm = service.earlier.seesEngineSwarm
             service.firstLevel = level
-            // By the service's revision, the dispatcher learns that its running tasks' volumes are now kept.
-            tx.put(service)
+            tx.putSilently(service)
         }
     }
 

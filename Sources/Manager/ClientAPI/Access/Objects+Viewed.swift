@@ -196,7 +196,7 @@ extension RotationStatus {
         cut.isServerStopped = isServerStopped
         cut.awaitsService = awaitsService
         cut.restsUntil = restsUntil
-        cut.storeRemark(remark?.viewed(detail), level: FeatureLevel.own)
+        cut.storeRemark(remark?.viewed(detail))
         return cut
     }
 }

@@ -52,7 +52,7 @@ extension SuccessorProofs {
         whole.desired = .running
         successor.places = store.taskPlaces.expectedPlaces(of: whole).filter { place in
             let home = store.volumeHomes[CompositeKey(place.name, service.name)].flatMap(store.node(at:))
-            return place.identity != 0 && home?.id == node.id && service.volumePolicy(for: place.name) == .wait
+            return place.identity != 0 && home?.id == node.id && service.waitsForData
         }
         let rules = store.taskPlaces.volumeRules(of: whole, TaskPlaces.VolumeTraits())
         if rules?.shares.isEmpty == false || rules?.needed.isEmpty == false { successor.volumeRules = rules }

@@ -32,7 +32,7 @@ package struct TaskPlaces {
     package func predatesDoubt(_ task: StoredTask) -> Bool {
         guard store.wasRecreated, let service = serviceWithMounts(of: task) else { return false }
         return store.dataPlaces.data(of: task, service).ownPlaces.contains { place in
-            service.volumePolicy(for: place) == .wait
+            service.waitsForData
                 && task.meta?.revision ?? .zero < store.volumeHomes[CompositeKey(place, service.name)]?.doubtedAt
                     ?? .zero
         }

@@ -45,7 +45,7 @@ extension VolumeFinder {
     /// - Parameter spec: the task's, which may be older than the service's.
     package func demand(at slot: UInt64, for spec: TaskSpec?) -> Demand {
         if let demand = demandOfShares(of: spec) { return demand }
-        let places = TaskData(spec, slot: slot, of: service, level: store.level).ownPlaces
+        let places = TaskData(spec, slot: slot, of: service).ownPlaces
         let ofPlaces = demand(of: places)
         switch ofPlaces {
         case .none: return KeptVolumes(of: service, in: store).demand(at: slot)
@@ -58,8 +58,9 @@ extension VolumeFinder {
 
     /// The one node that has all these places. Places on different nodes block the task.
     package func demand(of volumes: [String]) -> Demand {
+        guard service.waitsForData else { return .none }
         var demand = Demand.none
-        for volume in volumes where service.volumePolicy(for: volume) == .wait {
+        for volume in volumes {
             let location = locate(volume)
             if case .unreported(let nodes) = location { return .reports(of: nodes, on: "\(PlaceName(volume))") }
             if let fault = obstacle(to: volume, at: location) { return .blocked(fault) }
@@ -105,9 +106,8 @@ extension VolumeFinder {
     /// The sources that a task may use only on a node where they are network shares. A mount point without its share
     /// looks like an empty folder, and would take what the task writes.
     package func requiredShares(of spec: TaskSpec?) -> [String] {
-        guard let spec else { return [] }
+        guard service.waitsForData, let spec else { return [] }
         return spec.plainPlaces.filter { source in
-            guard service.volumePolicy(for: source) == .wait else { return false }
             if service.shares.contains(source) { return true }
             return store.dataPlaces.isRemote(source)
                 && store.nodes.contains { $1.reportsKeptData && $1.hasShare(source) && suits($1) }

@@ -46,8 +46,7 @@ package struct ExitHistory {
     /// Counts a task that has just ended.
     package mutating func noteEnd(of task: StoredTask, _ store: ReplicatedStore, at now: Moment, time: Timestamp) {
         if task.interruptsQuickExits { records[task.serviceID]?.runs[task.position] = nil }
-        // An upgrade must not open problems about services that have run this way for years. They get advice instead.
-        guard task.isQuickExit, task.firstLevel >= FeatureLevel.quickExits,
+        guard task.isQuickExit, !task.earlier.ignoresQuickExits,
             let service = store.service(task.serviceID), service.restartsByDefault, service.isRun(by: task, task.status)
         else { return }
         let revision = service.meta?.specRevision ?? .zero

@@ -16,7 +16,7 @@ extension ProblemFinder {
             !store.dataPlaces.isRemote($0)
         }
         let ofPlaces = [
-            unsetPolicy(of: service, volumes), dataLeftBehind(by: service, volumes), unsharedVolume(of: service),
+            dataLeftBehind(by: service, volumes), unsharedVolume(of: service),
             secondCopy(of: service, volumes), secondWriter(beside: service),
         ]
         return ofPlaces.compactMap(\.self) + keptVolumeProblems(of: service)
@@ -25,9 +25,9 @@ extension ProblemFinder {
     /// After a restore, the recorded home may be outdated, so this reports another suitable node that has the same
     /// volume. A copy that is younger than the restore is ignored: somebody has made it since, on purpose.
     private func secondCopy(of service: Service, _ volumes: [String]) -> Problem? {
-        guard let recreated = store.cluster?.recreated, recreated != .zero else { return nil }
+        guard service.waitsForData, let recreated = store.cluster?.recreated, recreated != .zero else { return nil }
         let finder = VolumeFinder(store, for: service)
-        for volume in volumes where service.volumePolicy(for: volume) == .wait && !service.shares.contains(volume) {
+        for volume in volumes where !service.shares.contains(volume) {
             guard let home = store.volumeHomes[CompositeKey(volume, service.name)], let own = home.place?.nodeName,
                 !home.isOpen, home.doubtedAt == .zero, !home.hasOutlastedRestore
             else { continue }
@@ -92,20 +92,6 @@ extension ProblemFinder {
                 try: "keep both services on one node with a constraint, or put the files into the image")
         }
         return nil
-    }
-
-    /// Reports a service that could move to another node, and has no policy that says whether it should wait for its
-    /// data.
-    private func unsetPolicy(of service: Service, _ volumes: [String]) -> Problem? {
-        guard let volume = volumes.first(where: { service.volumePolicy(for: $0) == nil }),
-            VolumeSpread(of: service, in: store).hasChoiceOfNodes
-        else { return nil }
-        return Problem(
-            .volumePolicyUnset, ProblemObject(service),
-            "service \(service.name) would start on another node, without the data of \(PlaceName(volume)), if its node failed",
-            try:
-                "choose wait or move, which restarts nothing: conclave service update --volume-policy wait \(service.name)"
-        )
     }
 
     /// Reports a service that has moved to another node without its data, until somebody chooses one of the two nodes.

@@ -83,9 +83,4 @@ extension ReplicatedStore {
         guard !earlier.lacksAwaitedNodes, wasRecreated else { return [] }
         return nodes.compactMap { $1.isAwaited && !$1.isLost ? $1 : nil } + (cluster?.absentNodes ?? [])
     }
-
-    /// Whether a node's release hides secrets' values in programs' output as well as this one does.
-    package func masksOutput(_ node: NodeID) -> Bool {
-        sharedNode(node)?.value.earlier.masksOutputLess == false
-    }
 }

@@ -44,8 +44,7 @@ extension Service {
     /// The part of the rules that is the same for all its tasks.
     package var volumeRules: VolumeRules {
         var rules = VolumeRules()
-        // Unnamed volumes have had a policy for as long as folders have.
-        rules.keepsNone = volumePolicy(for: "/") != .wait
+        rules.keepsNone = !waitsForData
         rules.disposable = DisposablePaths.paths(in: spec?.labels[DisposablePaths.label])
         return rules
     }

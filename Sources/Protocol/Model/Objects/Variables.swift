@@ -69,10 +69,10 @@ extension Reaction {
 }
 
 extension TaskSpec? {
-    /// The level that a node must have to run the task; 0: any node that gets a session can.
+    /// The level that a node must have to run the task. An older node than the previous release gets no session.
     ///
     /// A part of a spec that the previous release would ignore returns its level here. Today there is none.
-    package var nodeLevel: UInt32 { 0 }
+    package var nodeLevel: UInt32 { FeatureLevel.previous }
 
     /// Whether the task has variables from secrets or configs, or a reaction that verifies and restarts.
     var hasHiddenVariablesOrVerifiedRestart: Bool {

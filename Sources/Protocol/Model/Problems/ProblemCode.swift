@@ -163,9 +163,6 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A node can't create the folder of a [grant](../Users/Secrets/Grants.md).
     /// - Remedy: Read the error in `conclave grant ps`.
     case grantFolderFailed = "grant-folder-failed"
-    /// Some nodes of a grant run a release that does not support grants.
-    /// - Remedy: [Upgrade those nodes](../Upgrading.md).
-    case grantNeedsUpgrade = "grant-needs-upgrade"
     /// A secret or config expires within 30 days or, if its lifetime is short, is in the last third of it.
     /// - Remedy: [Give it a new value](../Users/Secrets/Rotation.md).
     case valueExpiring = "value-expiring"
@@ -306,8 +303,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .critical
         case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
             .nodeUsers, .nodeLacksNetworks, .networkLocal, .networkNotIsolated, .networkRangeOverlaps, .updatePaused,
-            .jobFailed, .grantNeedsUpgrade,
-            .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
+            .jobFailed, .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
             .unlockKeyUnseen, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,

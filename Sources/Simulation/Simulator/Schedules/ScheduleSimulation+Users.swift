@@ -30,6 +30,7 @@ extension ScheduleSimulation {
             $0.status = NodeStatus { $0.state = .ready }
         }
         seen.description = NodeDescription { $0.runners = ["process"] }
+        seen.description?.level = FeatureLevel.own
         require(.observeNodes(ObserveNodes { $0.nodes = [seen] }))
         let schedules = [
             ("admin", "@monthly"), ("weekly", "7d"), ("login", "0 0 1,15 * *"), ("lease", ""), ("stored", "5d"),
