@@ -25,14 +25,12 @@ struct PlaceTests {
 
     /// A database on three nodes, which have these folders.
     ///
-    /// - Parameter level: the level at which the service is created. It runs at level 13 or above.
-    private func started(on folders: [PlaceFacts], level: UInt32 = FeatureLevel.own) -> World {
-        var world = World(engines: 3, level: level)
+    private func started(on folders: [PlaceFacts]) -> World {
+        var world = World(engines: 3)
         for number: UInt64 in 1...3 { world.report(number, volumes: [], places: []) }
         world.create(World.database(Self.path))
-        if level < 13 { world.run(.raiseLevel(RaiseLevel { $0.level = 13 })) }
         world.settle(5)
-        #expect(level < 12 || world.store.allTasks.allSatisfy { $0.nodeID == .none })
+        #expect(world.store.allTasks.allSatisfy { $0.nodeID == .none })
         for (number, folder) in zip(UInt64(1)..., folders) { world.report(number, volumes: [], places: [folder]) }
         world.settle()
         return world

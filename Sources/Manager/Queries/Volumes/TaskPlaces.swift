@@ -30,10 +30,9 @@ package struct TaskPlaces {
     /// Whether a task got its node before the cluster was restored from a backup or recovered, and needs a place whose node
     /// has not been confirmed since. The data may have moved after the backup was taken, so the task must not start there.
     package func predatesDoubt(_ task: StoredTask) -> Bool {
-        guard store.wasRecreated, let service = serviceWithMounts(of: task) else { return false }
+        guard store.wasRecreated, let service = serviceWithMounts(of: task), service.waitsForData else { return false }
         return store.dataPlaces.data(of: task, service).ownPlaces.contains { place in
-            service.waitsForData
-                && task.meta?.revision ?? .zero < store.volumeHomes[CompositeKey(place, service.name)]?.doubtedAt
+            task.meta?.revision ?? .zero < store.volumeHomes[CompositeKey(place, service.name)]?.doubtedAt
                     ?? .zero
         }
     }
