@@ -97,7 +97,7 @@ private struct World {
             } else {
                 self[name].role = words[0] == "promote" ? "manager" : "worker"
             }
-        case .start, .unlock, .wait, .refuse, .done: break
+        case .stopped, .start, .restart, .unlock, .wait, .refuse, .done: break
         }
         return Self.text(step)
     }
@@ -105,9 +105,10 @@ private struct World {
     private static func text(_ step: Plan.Action) -> String? {
         let verb = "\(step)".prefix { $0 != "(" }
         switch step {
-        case .install(let hosts), .join(let hosts, _): return "\(verb) " + hosts.map(\.name).joined(separator: ",")
+        case .install(let hosts), .join(let hosts, _), .stopped(_, let hosts):
+            return "\(verb) " + hosts.map(\.name).joined(separator: ",")
         case .upgrade(let host), .start(let host), .unlock(let host), .lock(let host), .found(let host),
-            .leave(let host):
+            .leave(let host), .restart(let host):
             return "\(verb) \(host.name)"
         case .changeNode(let words, _, _): return "\(words[0]) \(words[words.count - 1].dropFirst(3))"
         case .wait(let text), .refuse(let text, _): return "\(verb) \(text)"

@@ -1,5 +1,4 @@
 import HostChecks
-import Model
 import Text
 
 /// What is installed and running on a host, as far as `HostState.script` has found.
@@ -22,9 +21,12 @@ package struct HostState: Equatable, Sendable {
     package var rows: [Row]
     /// How long the daemon has been running under systemd, in seconds.
     package var uptime: Int64
+    var installation: Installation
+    /// The IDs of the nodes whose release is older than the previous one.
+    private var oldNodes: Set<String>
 
     package static let script =
-        HostFacts.preamble + #"""
+        HostFacts.preamble + Installation.script + #"""
             say package "$(dpkg-query --show --showformat '${db:Status-Status} ${Version}' conclave 2>/dev/null)"
             since=$(systemctl show --property ActiveEnterTimestampMonotonic --value conclaved 2>/dev/null)
             say uptime "$(($(cut -d . -f 1 /proc/uptime) - ${since:-0} / 1000000))"
@@ -33,6 +35,7 @@ package struct HostState: Equatable, Sendable {
             if leader=$(ask status --format json); then
                 say leader "$leader"
                 say rows "$(ask node ls --format '{{.ID}} {{.Status}} {{.Availability}} {{.Hostname}} {{.ManagerStatus}},')"
+                say versions "$(ask node ls --format '{{.ID}} {{.EngineVersion}},')"
             fi
 
             """#
@@ -43,6 +46,10 @@ package struct HostState: Equatable, Sendable {
         status = try? JSON.read(facts["status"])
         leaderStatus = try? JSON.read(facts["leader"])
         uptime = facts.number("uptime") ?? 0
+        installation = Installation(facts)
+        // Apart from the rows, since a node can give any text as its version.
+        let versions = facts["versions"].split(separator: ",").map { $0.split(separator: " ").map(String.init) }
+        oldNodes = Set(versions.filter { $0.count > 1 && Release.isRefused($0[1]) }.map { $0[0] })
         rows = facts["rows"].split(separator: ",").compactMap { line in
             let words = line.split(separator: " ").map(String.init)
             guard words.count >= 4 else { return nil }
@@ -61,7 +68,28 @@ package struct HostState: Equatable, Sendable {
     var isManager: Bool { text("Role") == "manager" }
     var isLocked: Bool { status?["Locked"]?.bool == true }
     package var hasAutolock: Bool { leaderStatus?["Keys"]?["Autolock"]?.bool == true }
-    var hasSession: Bool { status?["HasSession"]?.bool ?? EarlierTexts.hasSession(state: text("State")) }
-    var hasTasks: Bool { status?["OwnTasks"]?.integer.map { $0 > 0 } ?? EarlierTexts.hasTasks(state: text("State")) }
+    /// A worker that waits for its upgrade may be too old to tell. Then its row in the node table decides alone.
+    var hasSession: Bool { status?["HasSession"]?.bool ?? Release.isRefused(release) }
+    var hasTasks: Bool { status?["OwnTasks"]?.integer ?? 0 > 0 }
     var members: [JSON] { leaderStatus?["Members"]?.array ?? [] }
+
+    /// Whether the host has a node, running or not.
+    var hasNode: Bool { !cluster.isEmpty || installation.stateLevel != nil }
+    /// The version that the next start would run; empty: none is completely installed.
+    var release: String { installation.isUnpackaged ? "0.1.0" : package }
+
+    /// The feature level that this manager has reached. A manager that is stopped, locked or of 0.1.0 reports none.
+    var level: Int64? {
+        [installation.stateLevel, status?["Level"]?.integer, leaderStatus?["Level"]?.integer].compactMap { $0 }
+            .filter { $0 > 0 }.max()
+    }
+
+    /// Whether our managers would refuse a node of this manager's table, as that node runs now.
+    func isRefused(node id: String) -> Bool { oldNodes.contains(id) || holdsOldLevel(node: id) }
+
+    /// Whether a manager offers less than the previous release's level. It keeps the `hold-level` that it was started with.
+    func holdsOldLevel(node id: String) -> Bool {
+        let offered = members.first { $0["Node"]?.string == id }?["Level"]?.integer ?? 0
+        return (1..<Release.previousLevel).contains(offered)
+    }
 }

@@ -11,13 +11,16 @@ import Text
 ///                   ▲                                                            │
 ///                   └───────────── upgrade one host, the leader last ◀───────────┘
 ///
+///     a cluster that is too old for that is first upgraded as a whole, by `StoppedUpgrade`
+///
 ///     to remove:  drain ──▶ wait for its tasks ──▶ demote ──▶ leave ──▶ forget ──▶ done
 package struct Plan {
     package typealias Host = HostsFile.Host
 
     package enum Goal: Equatable, Sendable {
         case up
-        /// `isForced`: even a manager without which there is no quorum is restarted.
+        /// `isForced`: even a manager without which there is no quorum is restarted, and managers without a leader
+        /// are stopped.
         case upgrade(isForced: Bool)
         /// `isForced`: the host is not asked, since it is lost or hostile.
         case remove(String, isForced: Bool)
@@ -32,7 +35,11 @@ package struct Plan {
     package enum Action: Equatable, Sendable {
         case install([Host])
         case upgrade(Host)
+        /// A step of an upgrade for which daemons are stopped.
+        case stopped(StoppedUpgrade.Step, [Host])
         case start(Host)
+        /// Restarts a manager, so that it forgets a `hold-level` that is no longer in its settings.
+        case restart(Host)
         case unlock(Host)
         /// Turns autolock on, and saves the key.
         case lock(Host)
@@ -61,9 +68,15 @@ package struct Plan {
     private let hasUnlockKey: Bool
     /// An earlier run was interrupted between locking the managers and saving their key.
     private let isKeyUnsaved: Bool
+    private let keyTrials: [Host: StoppedUpgrade.KeyTrial]
+    private let survey: UpgradeSurvey
 
-    package init(_ file: HostsFile, _ states: [Host: HostState], hasUnlockKey: Bool = false, isKeyUnsaved: Bool = false)
-    {
+    package init(
+        _ file: HostsFile, _ states: [Host: HostState], hasUnlockKey: Bool = false, isKeyUnsaved: Bool = false,
+        keyTrials: [Host: StoppedUpgrade.KeyTrial] = [:]
+    ) {
+        survey = UpgradeSurvey(file, states)
+        self.keyTrials = keyTrials
         self.file = file
         self.states = states
         self.hasUnlockKey = hasUnlockKey
@@ -75,7 +88,7 @@ package struct Plan {
             return .refuse("host \(host.name) \(why)", advice: "correct the hosts file")
         }
         switch goal {
-        case .up: return buildCluster() ?? lockManagers() ?? .done
+        case .up: return dueUpgrade ?? buildCluster() ?? lockManagers() ?? .done
         case .upgrade(let isForced): return upgradeHosts(isForced: isForced)
         case .remove(let name, let isForced): return removeNode(name, isForced: isForced)
         }
@@ -96,9 +109,7 @@ package struct Plan {
     /// The hosts whose package has another version than the file's.
     package var outdated: [Host] { known.filter { $0.state.package != file.packages[0].version }.map(\.host) }
 
-    private var known: [(host: Host, state: HostState)] {
-        file.hosts.compactMap { host in states[host].map { (host, $0) } }
-    }
+    private var known: [(host: Host, state: HostState)] { survey.known }
 
     private func first(where isWanted: (HostState) -> Bool) -> Host? { known.first { isWanted($0.state) }?.host }
 
@@ -198,11 +209,28 @@ extension Plan {
 // MARK: - Upgrading
 
 extension Plan {
+    /// The package can't join an older cluster, and only an upgrade ends a pause.
+    private var dueUpgrade: Action? {
+        let advice = "run the command with --upgrade"
+        if let host = first(where: { $0.installation.isPaused || $0.installation.isUnpackaged }) {
+            return .refuse("\(host.name) waits for an upgrade", advice: advice)
+        }
+        guard survey.isTooOldToRoll else { return nil }
+        return .refuse("the cluster is too old to run beside \(survey.version)", advice: advice)
+    }
+
     private func upgradeHosts(isForced: Bool) -> Action {
+        UpgradeChecks(survey: survey).refusal
+            ?? StoppedUpgrade(file, states).nextAction(keyTrials: keyTrials, isForced: isForced)
+            ?? upgradeNextHost(isForced: isForced)
+    }
+
+    private func upgradeNextHost(isForced: Bool) -> Action {
         // Replacing a daemon that is not running costs the cluster nothing, and is how a bad package is rolled back.
         if let host = outdated.first(where: { states[$0]?.status == nil && states[$0]?.package != "" }) {
             return .upgrade(host)
         }
+        if let host = refusedHost { return .upgrade(host) }
         if let action = buildCluster() { return action }
         if let host = first(where: { $0.uptime < Self.steadySeconds }) { return .wait("\(host.name) to keep running") }
         let view = manager()?.state
@@ -219,7 +247,24 @@ extension Plan {
                 "the cluster would have no quorum while a manager restarts",
                 advice: "have three healthy managers; or --force, and changes wait for some seconds")
         }
-        return .upgrade(next)
+        return spareOlderNodes(view) ?? .upgrade(next)
+    }
+
+    /// An outdated host that is down because its release and the cluster's don't mix, so that waiting would not help.
+    private var refusedHost: Host? {
+        guard let level = survey.level, let view = manager()?.state, first(where: { $0.status == nil }) == nil else {
+            return nil
+        }
+        let isRefused = level < Release.previousLevel ? Release.refusesOlder : Release.isRefused
+        return outdated.first { isRefused(states[$0]?.package ?? "") && row(of: $0, in: view)?.isReady == false }
+    }
+
+    /// The first upgraded node would refuse an old worker, or a manager that still holds an old level.
+    private func spareOlderNodes(_ view: HostState?) -> Action? {
+        guard Release.refusesOlder(survey.version) else { return nil }
+        let holder = managers.first { view?.holdsOldLevel(node: $0.state.text("Node")) == true }
+        if let holder { return .restart(holder.host) }
+        return outdated.first { Release.isRefused(states[$0]?.package ?? "") }.map(Action.upgrade)
     }
 }
 

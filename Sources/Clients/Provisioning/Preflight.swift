@@ -111,7 +111,7 @@ package struct Preflight {
             }
         }
         let own = fault(of: host, survey.facts).map { Check("host", "wrong", .failed, "this host \($0)") }
-        return [own ?? Check("host", state.package.isEmpty ? "new" : state.package)] + checks.all
+        return [own ?? Check("host", state.release.isEmpty ? "new" : state.release)] + checks.all
     }
 
     /// Why the package can't be installed on a host, or the host is not the one that the file means.
@@ -123,7 +123,8 @@ package struct Preflight {
         guard file.packages.contains(where: { $0.architecture == architecture }) else {
             return "needs a package for \(architecture), which the hosts file does not name"
         }
-        guard facts["foreign"].isEmpty else {
+        // An upgrade replaces the programs of 0.1.0, which had no package.
+        guard facts["foreign"].isEmpty || Installation(facts).isUnpackaged else {
             return "has \(facts["foreign"]), which is not the package's; remove it and its unit first"
         }
         if let twin = file.hosts.first(where: { $0 != host && surveys[$0]?.facts["boot"] == facts["boot"] }) {

@@ -27,6 +27,10 @@ enum ClusterCommands {
 
             --upgrade installs the file's package on one host at a time, with the leader last, and stops at the first \
             host that does not become healthy. Tasks keep running.
+
+            A cluster below feature level \(FeatureLevel.previous) is too old for that. --upgrade then stops all managers, \
+            copies each state directory, upgrades the workers and the managers, and starts the managers again. The file \
+            must list every manager and every worker that is too old, and under autolock the unlock key is needed.
             """,
         examples: [
             Example("conclave cluster up hosts.yaml", "Create the cluster, or add the hosts that are new in the file"),

@@ -20,7 +20,10 @@ final class Provisioner {
     private let shell: RemoteShell
     /// The time limit for each wait.
     private let timeout: Duration
-    private var architectures: [Host: String] = [:]
+    /// The package for each host's architecture.
+    private var packages: [Host: HostsFile.Package] = [:]
+    private let unlockKey: UnlockKeyFile
+    private let stopper: StoppedUpgrader
     /// The host that this run has upgraded last, and the version that it had.
     private var upgraded: (host: Host, before: String)?
 
@@ -34,6 +37,8 @@ final class Provisioner {
         shell = RemoteShell(config: file.sshConfig)
         timeout = try (session.parsed.isGiven("timeout") ? session.duration("timeout") : nil) ?? .seconds(90)
         if let key = session.parsed.text("unlock-file") { try ValueInput.checkReadable(key) }
+        unlockKey = UnlockKeyFile(given: session.parsed.text("unlock-file"), saved: file.unlockKey)
+        stopper = StoppedUpgrader(file, shell, unlockKey, session)
         Output.leaveOnInterrupt(saying: "\nInterrupted. The same command continues from here.\n")
     }
 
@@ -58,7 +63,9 @@ final class Provisioner {
                 HostFacts(program.output), asked: asked[host] ?? 0, answered: Session.wallClock)
         }
         try checkWays(between: &surveys)
-        architectures = surveys.mapValues { $0.facts["architecture"] }
+        packages = surveys.compactMapValues { survey in
+            file.packages.first { $0.architecture == survey.facts["architecture"] }
+        }
         let preflight = Preflight(file, surveys: surveys, refusals: refusals)
         session.printText(preflight.report(width: Output.columns) + "\n")
         guard preflight.isPassed else {
@@ -66,6 +73,7 @@ final class Provisioner {
                 .unspecified, "the hosts are not ready, and nothing was changed",
                 try: "fix what is marked with !, and run the command again")
         }
+        if session.parsed.has("check") { stopper.announce(surveys.mapValues { HostState($0.facts) }) }
     }
 
     private static func checkPackage(_ path: String) throws(Failure) {
@@ -119,7 +127,7 @@ final class Provisioner {
         var isChanged = false
         do throws(Failure) {
             while true {
-                let states = try observeHosts(file.hosts.filter(goal.needsState))
+                let states = try shell.observeHosts(file.hosts.filter(goal.needsState))
                 if goal == .up { offerLocking(states) }
                 let plan = plan(for: file, states)
                 let action = plan.nextAction(to: goal)
@@ -146,13 +154,15 @@ final class Provisioner {
                 }
             }
         } catch {
+            stopper.recover()
             throw advising(error)
         }
     }
 
     private func plan(for file: HostsFile, _ states: [Host: HostState]) -> Plan {
         let isKeyUnsaved = file.unlockKey.flatMap { try? LinuxFiles().status($0) }?.size == 0
-        return Plan(file, states, hasUnlockKey: unlockKeyPath != nil, isKeyUnsaved: isKeyUnsaved)
+        return Plan(
+            file, states, hasUnlockKey: unlockKey.isAtHand, isKeyUnsaved: isKeyUnsaved, keyTrials: stopper.keyTrials)
     }
 
     /// Asks at the moment at which a file with `unlock-key` would have the managers locked, and goes on as with that file.
@@ -163,16 +173,7 @@ final class Provisioner {
         locking.unlockKey = offer.keyPath
         guard case .lock = plan(for: locking, states).nextAction(to: .up), offer.isAccepted(session) else { return }
         file = locking
-    }
-
-    private func observeHosts(_ hosts: [Host]) throws(Failure) -> [Host: HostState] {
-        let programs = try shell.runEach(hosts) { host throws(Failure) in
-            try shell.startScript(HostState.script, on: host)
-        }
-        return Dictionary(
-            uniqueKeysWithValues: programs.filter { $0.program.complaint == nil }.map {
-                ($0.host, HostState(HostFacts($0.program.output)))
-            })
+        unlockKey.saved = offer.keyPath
     }
 
     private func takeAction(_ action: Plan.Action, _ states: [Host: HostState]) throws(Failure) {
@@ -183,15 +184,15 @@ final class Provisioner {
             let before = states[host].flatMap { $0.package.isEmpty ? nil : $0.package }
             upgraded = (host, before ?? "the earlier version")
             try installPackage([host], "replacing \(before ?? "an unfinished installation") with \(version)")
-        case .start(let host):
+        case .stopped(let step, let hosts): try stopper.takeStep(step, on: hosts, states, packages: packages)
+        case .start(let host): try runScript(Self.startScript("start"), on: host, "starting conclaved")
+        case .restart(let host):
             try runScript(
-                "systemctl start conclaved 2>/dev/null || { journalctl --identifier conclaved --output cat --lines 3 >&2; exit 1; }",
-                on: host, "starting conclaved")
+                "systemctl daemon-reload; " + Self.startScript("restart"), on: host,
+                "restarting conclaved, which still holds an old feature level")
         case .unlock(let host):
             try work("unlocking the manager", on: [host]) { host throws(Failure) in
-                // The other managers may be quicker.
-                try shell.startScript(
-                    "conclave swarm unlock || [ $? = 5 ]", on: host, reading: unlockKeyPath ?? "")
+                try unlockKey.startUnlocking(host, shell)
             }
         case .lock(let host): try lockManagers(through: host)
         case .found(let host):
@@ -218,10 +219,8 @@ final class Provisioner {
         try work(text, on: [host]) { host throws(Failure) in try shell.startScript(script, on: host) }
     }
 
-    /// `nil`: no key is at hand.
-    private var unlockKeyPath: String? {
-        session.parsed.text("unlock-file")
-            ?? file.unlockKey.flatMap { (try? LinuxFiles().status($0))?.size ?? 0 > 0 ? $0 : nil }
+    private static func startScript(_ verb: String) -> String {
+        "systemctl \(verb) conclaved 2>/dev/null || { journalctl --identifier conclaved --output cat --lines 3 >&2; exit 1; }"
     }
 
     private func lockManagers(through manager: Host) throws(Failure) {
@@ -281,37 +280,9 @@ final class Provisioner {
 
     private func installPackage(_ hosts: [Host], _ text: String) throws(Failure) {
         try work(text, on: hosts, limit: .seconds(900)) { host throws(Failure) in
-            let package = file.packages.first { $0.architecture == architectures[host] } ?? file.packages[0]
-            return try shell.startScript(Self.installScript(package.version), on: host, reading: package.path)
+            let package = packages[host] ?? file.packages[0]
+            return try shell.startScript(PackageScripts.install(package.version), on: host, reading: package.path)
         }
-    }
-
-    /// apt writes to a file, so that an interruption of ssh can't end it halfway. A new machine often fetches apt's lists
-    /// just now, and `apt-get update` has no option to wait for their lock.
-    private static func installScript(_ version: String) -> String {
-        #"""
-        export DEBIAN_FRONTEND=noninteractive LC_ALL=C
-        folder=$(mktemp -d /var/tmp/conclave.XXXXXX) || exit
-        trap 'rm -r "$folder"' EXIT
-        chmod 755 "$folder" && cd "$folder" && cat >conclave.deb && dpkg-deb --fsys-tarfile conclave.deb >/dev/null || exit
-        found=$(dpkg-deb --field conclave.deb Version)
-        [ "$found" = \#(version.shellQuoted) ] || { echo "the package has version $found, which its name must say" >&2; exit 1; }
-        install() {
-            apt-get install --yes --reinstall --allow-downgrades --no-remove --no-install-recommends -o DPkg::Lock::Timeout=300 \
-                -o Dpkg::Options::=--force-confold ./conclave.deb
-        }
-        repair() {
-            dpkg-query --show --showformat '${Status}' conclave | grep reinstreq && dpkg --force-confold --install conclave.deb
-            dpkg --force-confold --configure --pending
-            for _ in $(seq 300); do
-                apt-get update >lists 2>&1
-                grep -q 'Could not get lock' lists || break
-                sleep 1
-            done
-            cat lists
-        }
-        { install || { repair; install; }; } >log 2>&1 || { tail -n 8 log >&2; exit 1; }
-        """#
     }
 
     // MARK: - Ending
@@ -343,7 +314,7 @@ final class Provisioner {
         }
     }
 
-    /// The output of `network check` if it has found a fault. A version without that command prints no matrix.
+    /// The output of `network check` if it has found a fault.
     private func brokenPaths() -> String {
         let script = #"found=$(conclave network check 2>/dev/null) || printf %s "$found""#
         let checked = try? shell.runEach(Array(file.hosts.filter(\.isManager).prefix(1))) { host throws(Failure) in
@@ -382,6 +353,8 @@ final class Provisioner {
         if !others.isEmpty {
             session.print("These nodes are not in \(path): \(others.map(\.name).joined(separator: ", ").printable).")
         }
+        let copies = StoppedUpgrade(file, states).noteOnCopies
+        if !copies.isEmpty { session.printText("\n" + copies) }
         guard isChanged, goal == .up else { return }
         let locking =
             states.values.contains(where: \.hasAutolock)

@@ -1,8 +1,10 @@
 import Compose
 import Glibc
+import HostChecks
 import Linux
 import Model
 import Platform
+import Provisioning
 import Text
 
 /// Runs shell scripts as root on the hosts of a hosts file, over ssh.
@@ -54,6 +56,15 @@ final class RemoteShell {
         for (host, program) in try runEach(hosts, limit: limit, start) {
             if let why = program.complaint { throw Failure(.unspecified, "\(work) failed on \(host.name)", why: why) }
         }
+    }
+
+    /// The states of those hosts that answer.
+    func observeHosts(_ hosts: [Host]) throws(Failure) -> [Host: HostState] {
+        let programs = try runEach(hosts) { host throws(Failure) in try startScript(HostState.script, on: host) }
+        return Dictionary(
+            uniqueKeysWithValues: programs.filter { $0.program.complaint == nil }.map {
+                ($0.host, HostState(HostFacts($0.program.output)))
+            })
     }
 
     /// Starts a script that reads a file of this machine.
