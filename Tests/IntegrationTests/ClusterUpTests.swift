@@ -1,3 +1,4 @@
+import CommandLine
 import Foundation
 import TestTraits
 import Testing
@@ -88,6 +89,30 @@ struct ClusterUpTests {
         #expect(try hosts.must(0, "cat unlock-2.key") == hosts.must(1, "conclave swarm unlock-key -q"))
         #expect(try hosts.must(0, "stat -c %a unlock-2.key; cat unlock.key") == "600\nother\n")
         #expect(try !answer("n\n").contains("[y/N]"))
+
+        try finishStoppedUpgrade(hosts)
+    }
+
+    /// Takes a locked manager through each step of an upgrade with stopped managers, from the mark that an interrupted
+    /// run leaves. `StoppedUpgradeTests` has a cluster that is really older, but needs the previous release.
+    private func finishStoppedUpgrade(_ hosts: BootedHosts) throws {
+        func expectRefusal(_ flags: String, _ words: String, sourceLocation: SourceLocation = #_sourceLocation) throws {
+            let finished = try hosts.run(0, "\(up) --upgrade \(flags)")
+            #expect(
+                finished.code != 0 && finished.output.contains(words)
+                    && !finished.output.contains("stopping conclaved"),
+                "\(finished.all)", sourceLocation: sourceLocation)
+        }
+        try hosts.must(0, "sed -i 's/\(Packages.name(revision: 1))/\(Packages.name(revision: 2))/' hosts.yaml")
+        try hosts.must(1, "mkdir /var/lib/conclave-upgrade && touch /var/lib/conclave-upgrade/paused")
+        try expectRefusal("--unlock-file unlock.key", "the unlock key does not open m1")
+
+        let upgraded = try hosts.must(0, "\(up) --upgrade --unlock-file <(cat unlock-2.key)")
+        let copy = "/var/lib/conclave.copy-of-\(programVersion)-1"
+        #expect(upgraded.contains("The cluster is healthy") && upgraded.contains("m1: \(copy)\n"), "\(upgraded)")
+        #expect(try hosts.must(1, "stat -c %a \(copy) && conclaved log verify \(copy)").hasPrefix("700\nintact"))
+        #expect(try hosts.must(1, "dpkg-query -W -f '${Version}' conclave") == "\(programVersion)-2")
+        try hosts.must(1, "[ ! -e /var/lib/conclave-upgrade ] && ! systemctl cat conclaved | grep Assert")
     }
 
     /// Each host writes through its own daemon, and the first also through the list of the others.
