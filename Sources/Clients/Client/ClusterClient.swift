@@ -25,6 +25,9 @@ public final class ClusterClient {
     private static let pingPause = Duration.seconds(2)
     private static let retryPause = Duration.milliseconds(50)
     private static let resumePause = Duration.milliseconds(200)
+    private static let unanswered = Failure(
+        .timedOut, "the daemon did not answer in time", why: "it may still be doing what was asked",
+        try: "conclave status, or a longer --timeout")
 
     /// Connects to a daemon; waits for up to 15 s for one that is restarting.
     ///
@@ -115,13 +118,16 @@ public final class ClusterClient {
         let deadline = ContinuousClock.now + timeout
         var mayBeDone = false
         while true {
+            var isSent = false
             do throws(Failure) {
+                try refuseOldCluster(before: request)
+                isSent = true
                 var pages: [Reply] = []
                 try replies(on: openRequestStream(request, flags: .end), until: answerIsDue) { pages.append($0) }
                 return Reply(pages: pages, of: operation)
             } catch {
                 let isLost = !connection.isOpen
-                if isLost, request.isChange, !request.actsOnDaemon { mayBeDone = true }
+                if isLost, isSent, request.isChange, !request.actsOnDaemon { mayBeDone = true }
                 if !request.actsOnDaemon, .now < deadline, isLost && error.code != .denied || isLockedBriefly(error) {
                     _ = loop.run(until: { false }, limit: Self.retryPause)
                     if (try? reconnect(until: awaitsRestart ? deadline : .now)) != nil { continue }
@@ -135,8 +141,21 @@ public final class ClusterClient {
 
     /// Whether the failure comes from a manager that has just restarted, and that its peers are about to unlock.
     private func isLockedBriefly(_ failure: Failure) -> Bool {
-        guard failure.code == .locked, awaitsRestart else { return false }
-        return failure.reason == .askingPeers || hosts[hostIndex].hasStopped(within: ControlHost.unlockLimit)
+        awaitsRestart && failure.reason == .askingPeers
+    }
+
+    /// Throws if the cluster is too old for this client. Every request does this by itself; a command that opens a stream
+    /// which an old cluster would misread calls it first.
+    package func refuseOldCluster() throws(Failure) {
+        try refuseOldCluster(before: Request { [timeout] in $0.timeoutMilliseconds = timeout.milliseconds })
+    }
+
+    private func refuseOldCluster(before request: Request) throws(Failure) {
+        var isDone = false
+        var refusal: Failure?
+        connection.refuseOldCluster(before: request) { (isDone, refusal) = (true, $0) }
+        guard isDone || loop.run(until: { isDone }, limit: answerTimeout) else { throw Self.unanswered }
+        if let refusal { throw refusal }
     }
 
     func makeRequest(_ operation: Operation, stale: Bool) throws(Failure) -> Request {
@@ -166,8 +185,9 @@ public final class ClusterClient {
         to operation: Operation, stale: Bool = false, until deadline: @autoclosure () -> Moment? = nil,
         _ body: (Reply) throws(Failure) -> Void
     ) throws(Failure) {
-        let stream = openRequestStream(try makeRequest(operation, stale: stale), flags: .end)
-        try replies(on: stream, until: deadline(), body)
+        let request = try makeRequest(operation, stale: stale)
+        try refuseOldCluster(before: request)
+        try replies(on: openRequestStream(request, flags: .end), until: deadline(), body)
     }
 
     private func replies(
@@ -243,11 +263,7 @@ extension ClusterClient {
                 return inbox.remove(at: hostIndex)
             }
             if let failure = connection.failure { throw failure }
-            if let deadline, loop.now >= deadline {
-                throw Failure(
-                    .timedOut, "the daemon did not answer in time", why: "it may still be doing what was asked",
-                    try: "conclave status, or a longer --timeout")
-            }
+            if let deadline, loop.now >= deadline { throw Self.unanswered }
             let received = connection.receivedBytes
             let limit = deadline.map { min($0 - loop.now + .milliseconds(1), .seconds(3600)) } ?? Self.pingPause
             let isWoken = loop.run(until: { [self] in hasMessage(on: stream) }, limit: limit)

@@ -24,6 +24,13 @@ package final class ControlConnection {
     private static let watchPause = Duration.seconds(2)
     private static let mostUnansweredPings = 3
     package static let lost = Failure(.unavailable, "the connection to the daemon was lost")
+    static var parameters: LinkParameters {
+        LinkParameters {
+            $0.version = 1
+            $0.level = FeatureLevel.own
+        }
+    }
+    private static var welcome: Welcome { Welcome { $0.parameters = parameters } }
 
     private let time: any Time
     private var state = State.dialling
@@ -32,6 +39,9 @@ package final class ControlConnection {
     private var welcomed: ((Welcome) -> Void)?
     /// Makes the failure that replaces a manager's refusal of this connection's key.
     private var explainUnknownKey: (() -> Failure?)?
+    package private(set) var oldClusterCheck = OldClusterCheck()
+    /// The checks that go on once the daemon has greeted, or the connection has closed.
+    private var awaitingGreeting: [() -> Void] = []
     /// Grows while the daemon is alive: answers to pings count too.
     package private(set) var receivedBytes = 0
 
@@ -46,7 +56,7 @@ package final class ControlConnection {
             state = .closed(Failure(.invalid, "\(host) is not the path of a control socket", try: advice))
             return
         }
-        sendFrame(.welcome, stream: 0, Welcome().encoded())
+        sendFrame(.welcome, stream: 0, Self.welcome.encoded())
         world.connect(address, timeout: Self.dialTimeout) { [self] in dialEnded($0, host) }
     }
 
@@ -68,6 +78,7 @@ package final class ControlConnection {
                     welcomed = { source.learn($0.managers, root: found.greeting.root, beside: context) }
                     explainUnknownKey = { source.endedSignIn(of: context) }
                     dialEnded(.success(found.connection), found.address)
+                    daemonGreeted(level: found.greeting.level)
                     if context.addresses.count > 1 { watchManager() }
                 }
             }
@@ -80,7 +91,7 @@ package final class ControlConnection {
     init(_ time: any Time, over connection: any Connection) {
         self.time = time
         multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: time.now)
-        sendFrame(.welcome, stream: 0, Welcome().encoded())
+        sendFrame(.welcome, stream: 0, Self.welcome.encoded())
         dialEnded(.success(connection), "")
     }
 
@@ -98,6 +109,7 @@ package final class ControlConnection {
         let all = receivers
         receivers = [:]
         for stream in all.keys.sorted() { all[stream]?(.failure(failure)) }
+        for resume in exchange(&awaitingGreeting, with: []) { resume() }
     }
 
     /// Leaves a manager that hangs, or whose packets are lost, so that the next dial finds another. It counts pauses, not
@@ -150,6 +162,12 @@ extension ControlConnection {
     ///
     /// - Parameter done: called once, also when the connection is lost.
     package func sendRequest(_ request: Request, done: @escaping (Result<Reply, Failure>) -> Void) {
+        refuseOldCluster(before: request) { [self] refusal in
+            if let refusal { done(.failure(refusal)) } else { sendCheckedRequest(request, done: done) }
+        }
+    }
+
+    private func sendCheckedRequest(_ request: Request, done: @escaping (Result<Reply, Failure>) -> Void) {
         let operation = request.operation
         var pages: [Reply] = []
         var isDone = false
@@ -197,6 +215,49 @@ extension Reply {
     }
 }
 
+// MARK: - Old clusters
+
+extension ControlConnection {
+    /// Carries out the `OldClusterCheck` for a request.
+    ///
+    /// - Parameter done: called once, perhaps inside this call; `nil`: the request may be sent.
+    func refuseOldCluster(before request: Request, done: @escaping (Failure?) -> Void) {
+        guard OldClusterCheck.applies(to: request) else { return done(nil) }
+        continueCheck(oldClusterCheck.firstStep, before: request, done)
+    }
+
+    private func continueCheck(
+        _ step: OldClusterCheck.Step, before request: Request, _ done: @escaping (Failure?) -> Void
+    ) {
+        switch step {
+        case .pass: done(nil)
+        case .refuse(let refusal): done(refusal)
+        case .awaitGreeting:
+            guard isOpen else { return done(failure) }
+            awaitingGreeting.append { [self] in continueCheck(oldClusterCheck.firstStep, before: request, done) }
+        case .ask(let question):
+            var asking = Request()
+            asking.id = RequestID(high: time.random(), low: time.random())
+            asking.timeoutMilliseconds = request.timeoutMilliseconds
+            asking.caller = request.caller
+            asking.operation = .getStatus(question)
+            sendCheckedRequest(asking) { [self] result in
+                do throws(Failure) {
+                    guard case .status(let status)? = try result.get().result else { throw .unexpected }
+                    continueCheck(oldClusterCheck.nextStep(after: question, answeredBy: status), before: request, done)
+                } catch {
+                    done(error)
+                }
+            }
+        }
+    }
+
+    private func daemonGreeted(level: UInt32) {
+        oldClusterCheck.daemonGreeted(level: level)
+        for resume in exchange(&awaitingGreeting, with: []) { resume() }
+    }
+}
+
 // MARK: - Streams
 
 extension ControlConnection {
@@ -237,7 +298,10 @@ extension ControlConnection {
     }
 
     private func deliverMessage(_ message: FramedMessage) {
-        if message.type == .welcome, let welcome = try? Welcome.decode(message.body) { welcomed.take()?(welcome) }
+        if message.type == .welcome, let welcome = try? Welcome.decode(message.body) {
+            welcomed.take()?(welcome)
+            daemonGreeted(level: welcome.parameters?.level ?? 0)
+        }
         if message.type == .goodbye {
             let reason = (try? Goodbye.decode(message.body))?.failure
             let explained = reason?.code == .denied ? explainUnknownKey?() : nil

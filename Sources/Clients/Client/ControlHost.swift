@@ -14,9 +14,6 @@ package enum ControlHost: Equatable {
 
     /// How long after a daemon's stop a client waits for its restart.
     package static let restartLimit = Duration.seconds(15)
-    /// How long after a daemon's stop a client waits for its unlock in any case. Up to 0.4.0, a locked daemon's failure
-    /// does not say that it is asking its peers.
-    static let unlockLimit = Duration.seconds(5)
 
     /// The hosts in a list with commas; at least one.
     static func list(_ text: String) -> [ControlHost] {

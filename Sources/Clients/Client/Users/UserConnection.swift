@@ -13,6 +13,8 @@ final class UserConnection {
         var isLeaderless: Bool
         /// The digest of the root above the manager's certificate.
         var root: Bytes
+        /// The feature level that the manager offers.
+        var level: UInt32
     }
 
     private let wire: any Connection
@@ -54,12 +56,13 @@ final class UserConnection {
             throw .unauthorised("it is not trusted: \(error)")
         }
         let established = try handshake?.acceptResponder(
-            InitiatorPayload { $0.parameters = LinkParameters { $0.version = 1 } })
+            InitiatorPayload { $0.parameters = ControlConnection.parameters })
         wire.write(handshake?.takeOutput() ?? [])
         handshake = nil
         records = established?.records
         if let rest = established?.rest, !rest.isEmpty { bytesReceived(rest) }
-        opened.take()?(.success(Greeting(isLeaderless: payload.isLeaderless, root: root)))
+        let level = payload.parameters?.level ?? 0
+        opened.take()?(.success(Greeting(isLeaderless: payload.isLeaderless, root: root, level: level)))
     }
 
     private func fail(_ why: String) {

@@ -30,7 +30,7 @@ enum ProblemCommands {
     ) { session throws(Failure) in
         let (status, note) = try StatusCommands.fetchStatus(session)
         try session.parsed.has("accepted") ? showAcceptances(of: status, session) : showProblems(of: status, session)
-        noteEarlierLeader(of: status, session)
+        if let tooOld = try StatusCommands.oldClusterNote(for: status, session) { session.reportFailure(tooOld) }
         if let note { session.reportFailure(note) }
         return note?.code.exitCode ?? 0
     }
@@ -136,14 +136,6 @@ extension ProblemCommands {
     /// `, began 2 hours ago`; empty if that is not known.
     static func age(of problem: Problem, _ session: Session) -> String {
         problem.since == .zero ? "" : ", began \(session.ago(problem.since).lowercased())"
-    }
-
-    /// Notes that an older leader reports fewer problems, so that a short list is not mistaken for a healthy cluster.
-    static func noteEarlierLeader(of status: ClusterStatus, _ session: Session) {
-        guard let leader = status.members.first(where: \.leader), leader.level < FeatureLevel.problems else { return }
-        session.printNote(
-            "note: the leader \(leader.name) is older than 0.9.0, and reports no problems of services, jobs or engines; "
-                + "finish the upgrade")
     }
 
     private static func showProblems(of status: ClusterStatus, _ session: Session) throws(Failure) {

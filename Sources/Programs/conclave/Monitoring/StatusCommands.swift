@@ -30,7 +30,10 @@ enum StatusCommands {
     ) { session throws(Failure) in
         session.awaitsRestart = false
         let (answer, note) = try fetchStatus(session)
-        let checklist = session.parsed.has("production") && note == nil ? try ProductionChecklist(answer, session) : nil
+        let tooOld = try oldClusterNote(for: answer, session)
+        let isIncomplete = note != nil || tooOld != nil
+        let checklist =
+            session.parsed.has("production") && !isIncomplete ? try ProductionChecklist(answer, session) : nil
         if let format = session.parsed.text("format") {
             var fields = answer.dockerJSON.object ?? JSONObject()
             fields["Production"] = checklist?.json
@@ -41,15 +44,15 @@ enum StatusCommands {
                 try session.showObjects([object], format)
             }
         } else if let width = Output.columns {
-            let verdict = StatusVerdict(status: answer, isIncomplete: note != nil).text(width: width, session)
+            let verdict = StatusVerdict(status: answer, isIncomplete: isIncomplete).text(width: width, session)
             session.printText(verdict + "\n" + (checklist?.text(width: width) ?? text(answer, session, width: width)))
         } else {
             session.printText(text(answer, session) + (checklist.map { "\n" + $0.text() } ?? ""))
         }
         if let note { session.reportFailure(note) }
-        let hasVerdict = Output.columns != nil && !session.parsed.isGiven("format")
-        if hasVerdict || session.parsed.has("check") { ProblemCommands.noteEarlierLeader(of: answer, session) }
-        let hasProblem = session.parsed.has("check") && answer.problems.contains { !$0.accepted }
+        if let tooOld { session.reportFailure(tooOld) }
+        // An old leader reports fewer problems, so a short list must not be mistaken for a healthy cluster.
+        let hasProblem = session.parsed.has("check") && (tooOld != nil || answer.problems.contains { !$0.accepted })
         return note?.code.exitCode ?? (hasProblem ? ProblemCommands.problemFound : 0)
     }
 
@@ -79,6 +82,11 @@ enum StatusCommands {
         } catch {
             return (own, error)
         }
+    }
+
+    /// What to do if most other commands refuse this cluster for its age.
+    static func oldClusterNote(for status: ClusterStatus, _ session: Session) throws(Failure) -> Failure? {
+        try session.client().connection.oldClusterCheck.refusal(of: status)
     }
 
     // MARK: - Showing

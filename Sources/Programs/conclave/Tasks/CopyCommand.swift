@@ -46,7 +46,7 @@ enum CopyCommand {
                 .invalid, "exactly one of the two paths must be in a task",
                 try: "write that one as TASK:PATH, and begin a local path that has a colon with ./")
         }
-        try session.requireTaskTools()
+        try session.client().refuseOldCluster()
         try copy(from: source, to: target, session)
         return 0
     }

@@ -38,11 +38,7 @@ enum LogsCommand {
         flags: flags, refused: refused, arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         try StackCommands.checkStackName(session.parsed.arguments[0])
-        guard try session.hasLevel(FeatureLevel.volumes) else {
-            throw Failure(
-                .unimplemented, "this cluster can't do that until every manager is upgraded",
-                try: "conclave service logs")
-        }
+        try session.client().refuseOldCluster()
         return try showLogs(isOfStack: true, session)
     }
 

@@ -26,7 +26,7 @@ enum PortForwardCommand {
     ) { session throws(Failure) in
         let (local, port) = try ports(in: session.parsed.arguments[1])
         let address = SocketAddress.tcp(host: "127.0.0.1", port: local)
-        try session.requireTaskTools()
+        try session.client().refuseOldCluster()
         var start = ExecStart {
             $0.task = session.parsed.arguments[0]
             $0.input = true

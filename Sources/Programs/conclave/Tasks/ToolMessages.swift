@@ -1,5 +1,4 @@
 import Bytes
-import Model
 import TaskHelper
 
 /// The lines that one of the helper's tools writes on standard error. A hostile task may send any.
@@ -18,13 +17,4 @@ final class ToolMessages {
 
     /// Whether further lines were dropped.
     var isFull: Bool { bytes.count == Self.mostBytes }
-}
-
-extension Session {
-    /// A manager of an earlier release would pass a tool on as an empty command.
-    func requireTaskTools() throws(Failure) {
-        guard try !hasLevel(FeatureLevel.taskTools) else { return }
-        throw Failure(
-            .unimplemented, "this cluster can't do that until every manager is upgraded", try: "conclave exec")
-    }
 }
