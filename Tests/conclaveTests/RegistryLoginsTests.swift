@@ -28,9 +28,8 @@ import Text
         for (answers, fate) in cases {
             var left = answers[...]
             let verdict = LoginVerdict(trying: answers.map { _ in ImageName("r.test/app") }) { _ in left.removeFirst() }
-            #expect(verdict.fate(hasStored: true) { true } == fate, "\(answers)")
-            #expect(verdict.fate(hasStored: false) { true } == .stored)
-            #expect(verdict.fate(hasStored: true) { false } == (fate == .dropped ? .dropped : .stored))
+            #expect(verdict.fate(hasStored: true) == fate, "\(answers)")
+            #expect(verdict.fate(hasStored: false) == .stored)
             #expect((verdict.warning(about: "login", fate) == nil) == (fate == .stored))
         }
     }

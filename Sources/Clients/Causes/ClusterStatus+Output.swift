@@ -12,6 +12,6 @@ extension ClusterStatus {
 
     /// Whether the asker can get the last output of a service's tasks, for a `Cause`.
     package func showsLastOutput(of service: Service?) -> Bool {
-        level >= FeatureLevel.taskTools && showsLogs(of: service?.meta?.stack ?? "")
+        showsLogs(of: service?.meta?.stack ?? "")
     }
 }

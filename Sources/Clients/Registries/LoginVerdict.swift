@@ -45,13 +45,12 @@ package enum LoginVerdict: Equatable {
         self = verdict
     }
 
-    /// - Parameter canWait: whether the cluster has the feature level for untried logins.
-    package func fate<Thrown: Error>(hasStored: Bool, canWait: () throws(Thrown) -> Bool) throws(Thrown) -> Fate {
+    package func fate(hasStored: Bool) -> Fate {
         guard hasStored else { return .stored }
         switch self {
         case .works: return .stored
         case .refused: return .dropped
-        case .untried: return try canWait() ? .waiting : .stored
+        case .untried: return .waiting
         }
     }
 

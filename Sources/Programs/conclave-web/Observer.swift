@@ -95,7 +95,7 @@ final class Observer: SiteSource {
                 default: throw .unexpected
                 }
             }
-            guard sample.own?.level ?? 0 >= FeatureLevel.consumers, sample.own?.limitingPermits == nil else { return }
+            guard sample.own?.limitingPermits == nil else { return }
             if case .services(let list)? = try ask(.listGrants(all), sample) { sample.grants = list.services }
         }
         return sample

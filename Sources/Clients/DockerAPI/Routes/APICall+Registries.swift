@@ -90,7 +90,7 @@ extension APICall {
         let verdict = try LoginVerdict(trying: [ImageName(container.image)].filter(\.isValid)) {
             try lookUp($0).outcome
         }
-        var fate = try verdict.fate(hasStored: held != nil) { try clusterStatus().level >= FeatureLevel.untriedLogins }
+        var fate = verdict.fate(hasStored: held != nil)
         if fate != .dropped {
             let operation = try RegistrySecret.storing(
                 login.engineHeader, as: secret, held: held, isUntried: fate == .waiting)

@@ -31,11 +31,6 @@ enum AuthorityCommands {
             """,
         flags: AuthoritySource.flags + [Flags.noOutput]
     ) { session throws(Failure) in
-        guard try session.hasLevel(FeatureLevel.certificates) else {
-            throw Failure(
-                .conflict, "the cluster can't be an authority yet", why: "that needs version 0.9.0 on every manager",
-                try: "upgrade them; conclave status shows which managers are not upgraded yet")
-        }
         guard try session.leaderStatus().authority == nil else {
             throw Failure(
                 .conflict, "the cluster already has a certificate authority",

@@ -22,9 +22,6 @@ final class MoveRecorder {
 
     /// - Throws: if the cluster has not stored the record. No service should be stopped then.
     func beginMove(of stacks: Set<String>) throws(Failure) {
-        guard try session.hasLevel(FeatureLevel.moves) else {
-            return session.printWarning("until every manager is upgraded, the cluster won't report an interrupted move")
-        }
         let begun = makeRecord(of: stacks)
         _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.move = begun }))
         record = begun
@@ -52,7 +49,7 @@ final class MoveRecorder {
 
     func endMove(of stacks: Set<String>) throws(Failure) {
         record = nil
-        guard !stacks.isEmpty, try session.hasLevel(FeatureLevel.moves) else { return }
+        guard !stacks.isEmpty else { return }
         _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.endedMoves = stacks.sorted() }))
     }
 
@@ -63,7 +60,6 @@ final class MoveRecorder {
         defer { client.timeout = timeout }
         client.timeout = Self.patience
         try? client.reconnectIfLost()
-        guard (try? session.hasLevel(FeatureLevel.moves)) == true else { return }
         _ = try? client.sendRequest(.changeCluster(ChangeCluster { $0.move = record }))
     }
 

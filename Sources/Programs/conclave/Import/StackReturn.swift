@@ -152,7 +152,7 @@ struct StackReturn {
     }
 
     private func removeNetworks(named names: Set<String>) throws(Failure) {
-        let own = try StackNetworks(session)
+        let own = StackNetworks(session)
         for network in try NetworkCommands.listNetworks(ListObjects(), session).compactMap(\.network)
         where names.contains(network.name) && network.id != .none {
             run.recorder.repeatIfDue()

@@ -44,14 +44,12 @@ enum NotifyCommands {
         guard ["heartbeat", "format", "hook"].count(where: parsed.isGiven) < 2 else {
             throw Failure(.invalid, "--heartbeat, --format and --hook exclude each other")
         }
-        // A lower level would store an ordinary secret, and send nothing.
-        let level = try administratorsStatus(session).level
-        try Operation.changeCluster(ChangeCluster { $0.testsNotifications = true }).checkLevel(level)
+        _ = try administratorsStatus(session)
         var labels = StringMap()
         labels[NotifyContract.hookLabel] = parsed.text("hook")
         let value = try readURL(parsed.arguments.first, isForHook: parsed.isGiven("hook"))
         if !parsed.has("heartbeat"), !parsed.isGiven("hook") {
-            labels[NotifyContract.formatLabel] = try NotifyFormat.choose(for: value, level: level, session)?.rawValue
+            labels[NotifyContract.formatLabel] = try NotifyFormat.choose(for: value, session)?.rawValue
         }
         if let old = try receiver(named: name, session) {
             var replace = ReplaceSecret {

@@ -15,17 +15,10 @@ enum NotifyFormat {
     private static let names = Format.allCases.map(\.rawValue).joined(separator: ", ")
 
     /// The format to store with the URL; `nil`: none, so that the managers go by the URL.
-    static func choose(for url: SecretBox, level: UInt32, _ session: Session) throws(Failure) -> NotifyContract.Format?
-    {
-        var format = session.parsed.text("format").flatMap(Format.init)
-        if format == nil, unsafe url.borrow({ unsafe Format.recognise($0) }) == nil { format = try ask(session) }
-        guard format != .json || level >= FeatureLevel.laterMessages else {
-            throw Failure(
-                .unimplemented, "this cluster can't send JSON yet, and nothing was changed",
-                why: "a manager of an earlier release would send plain text instead",
-                try: "upgrade every manager, or use --hook; conclave status shows each manager's version")
-        }
-        return format
+    static func choose(for url: SecretBox, _ session: Session) throws(Failure) -> NotifyContract.Format? {
+        if let named = session.parsed.text("format").flatMap(Format.init) { return named }
+        let isRecognised = unsafe url.borrow { unsafe Format.recognise($0) } != nil
+        return isRecognised ? nil : try ask(session)
     }
 
     /// Scripts of earlier releases name no format, so without a terminal the guess stays.

@@ -98,11 +98,9 @@ struct ProductionChecklist {
                         + Names.list(repeating.map(\.name)), unless: repeating.isEmpty),
                 advice: repeating.first.map(QuickExits.advice) ?? ""),
         ]
-        // A leader of an earlier release says nothing about its checks, which must not count as success.
-        let images =
-            status.level < FeatureLevel.untriedLogins ? [] : [Self.item(of: try Self.findUnreachedImages(session))]
+        let images = Self.item(of: try Self.findUnreachedImages(session))
         // What is set up, but does not work, is lacking too.
-        items = (settings + images).map { item in
+        items = (settings + [images]).map { item in
             guard item.lack == nil, let problem = failing[item.name] ?? nil else { return item }
             return Item(name: item.name, lack: problem.sentence.printable, advice: problem.advice)
         }

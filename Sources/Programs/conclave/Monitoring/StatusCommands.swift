@@ -31,9 +31,9 @@ enum StatusCommands {
         session.awaitsRestart = false
         let (answer, note) = try fetchStatus(session)
         let tooOld = try oldClusterNote(for: answer, session)
-        let isIncomplete = note != nil || tooOld != nil
+        let isComplete = note == nil && tooOld == nil
         let checklist =
-            session.parsed.has("production") && !isIncomplete ? try ProductionChecklist(answer, session) : nil
+            session.parsed.has("production") && isComplete ? try ProductionChecklist(answer, session) : nil
         if let format = session.parsed.text("format") {
             var fields = answer.dockerJSON.object ?? JSONObject()
             fields["Production"] = checklist?.json
@@ -43,8 +43,8 @@ enum StatusCommands {
             } else {
                 try session.showObjects([object], format)
             }
-        } else if let width = Output.columns {
-            let verdict = StatusVerdict(status: answer, isIncomplete: isIncomplete).text(width: width, session)
+        } else if let width = Output.columns, tooOld == nil {
+            let verdict = StatusVerdict(status: answer, isIncomplete: note != nil).text(width: width, session)
             session.printText(verdict + "\n" + (checklist?.text(width: width) ?? text(answer, session, width: width)))
         } else {
             session.printText(text(answer, session) + (checklist.map { "\n" + $0.text() } ?? ""))
@@ -182,7 +182,7 @@ enum StatusCommands {
             + Showing.table(table, [.ordinary, .name, .ordinary, .below, .ordinary, .ordinary], width: width)
     }
 
-    /// A manager of an earlier release does not report what unlocks it.
+    /// A manager that has not described itself yet does not report what unlocks it.
     private static func diskText(_ name: String, _ lock: NodeLock?) -> String {
         guard let lock else { return "\(name) does not report what unlocks it" }
         return "\(name) is opened by \(lock.openers.joined(separator: ", ")); if stolen, it reveals \(lock.exposure)"
@@ -211,7 +211,7 @@ enum StatusCommands {
         return "\n" + Showing.table(table, [.name, .ordinary, .ordinary, .below], width: width)
     }
 
-    /// `4`, or `3; level 4 waits for m2, m3`.
+    /// `14`, or `13; level 14 waits for m2, m3`.
     static func levelText(_ status: ClusterStatus) -> String {
         let behind = status.members.filter { $0.level <= status.level }
         guard status.level < FeatureLevel.own, status.keys != nil, !behind.isEmpty else { return "\(status.level)" }

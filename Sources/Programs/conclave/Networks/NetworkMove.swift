@@ -52,9 +52,7 @@ enum NetworkMove {
     /// The nodes whose engines have a network of this name, if the tasks may leave it. Otherwise the leader refuses the
     /// move, and says why.
     private static func findOwnersToLeave(_ network: Network, _ session: Session) throws(Failure) -> [Node] {
-        guard network.isLocal, network.spec?.driver != "bridge", try session.hasLevel(FeatureLevel.moves) else {
-            return []
-        }
+        guard network.isLocal, network.spec?.driver != "bridge" else { return [] }
         let owners = try NodeCommands.allNodes(session).filter {
             $0.description?.network?.engineNetworks.contains(network.name) == true
         }

@@ -88,9 +88,6 @@ enum SwarmCommands {
         guard let change = try ClusterSettings.change(session, isNewCluster: false) else {
             throw Failure(.invalid, "there is nothing to change", try: "conclave swarm update --help")
         }
-        // A leader of the previous version would ignore this setting, so read the trail first: a newer manager refuses
-        // the read and explains why.
-        if change.auditDays != 0 { _ = try session.askDaemon(.readAudit(ReadAudit { $0.after = .max })) }
         // A script that repeats its settings must not print the key into its log each time.
         let isLocking = change.autolock == true ? try session.leaderStatus().keys?.autolock != true : false
         _ = try session.askDaemon(.changeCluster(change))

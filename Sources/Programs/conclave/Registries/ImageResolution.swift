@@ -59,9 +59,7 @@ struct ImageResolution {
     /// Asks the nodes about the held services that have no digest, and whose image names stay.
     mutating func findRebuilt(among held: [Service], _ session: Session) throws(Failure) {
         let unpinned = held.filter { $0.image.map { ImageName($0).digest == nil } == true }
-        guard !unpinned.isEmpty, mode == nil || mode == .always, try session.hasLevel(FeatureLevel.successors) else {
-            return
-        }
+        guard !unpinned.isEmpty, mode == nil || mode == .always else { return }
         let request = ListTasks { $0.services = unpinned.map(\.id.description) }
         var tasks = [StoredTask]()
         var seen = Set<[String]>()

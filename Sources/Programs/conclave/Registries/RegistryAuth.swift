@@ -79,9 +79,7 @@ enum RegistryAuth {
             $0.isValid && $0.registry == registry && seen.insert($0).inserted
         }
         let verdict = LoginVerdict(trying: own) { TagLookup.resolve($0, with: login, session) }
-        var fate = try verdict.fate(hasStored: held != nil) { () throws(Failure) in
-            try session.hasLevel(FeatureLevel.untriedLogins)
-        }
+        var fate = verdict.fate(hasStored: held != nil)
         // A deploy leaves an unchanged secret alone, and a login that works must end the trial of an earlier one.
         if fate == .stored, held?.untriedVersion == nil, let stage {
             stage(

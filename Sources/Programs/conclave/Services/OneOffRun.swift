@@ -51,13 +51,14 @@ struct OneOffRun {
             throw writer.refusal(try: "give another command, or scale the service to 0 first")
         }
         warnOfUnnamedVolumes(of: service, session)
-        try chooseStreams(of: &spec, session)
+        spec.task?.isAttached = true
+        spec.task?.program?.openInput = InputFlags.passesInput(session.parsed)
         try pinVersions(in: &spec, session)
         for number in [SIGINT, SIGTERM, SIGHUP, SIGPIPE] { signal(number) { unsafe OneOffRun.interruption = $0 } }
         // The warnings would be those of the service, which its own deploy has shown.
         _ = try session.client().sendRequest(.putService(PutService { $0.spec = spec }))
         defer { _ = try? session.askDaemon(.deleteService(.named(spec.name))) }
-        var run = OneOffRun(job: spec.name, isAttached: spec.task?.isAttached == true, session: session)
+        var run = OneOffRun(job: spec.name, session: session)
         return try InputFlags.watchingInput(session) { () throws(Failure) in try run.followTask() }
     }
 
@@ -68,17 +69,14 @@ struct OneOffRun {
 
     private let job: String
     private let session: Session
-    /// Whether the task waits for this command to take its streams. A node of an earlier release does not.
-    private let isAttached: Bool
-    /// Where the log is read from, if the task has started without that.
+    /// Where the log is read from, if the task has started before this command took its streams.
     private var cursor: LogsCursor
     private var hasHadStreams = false
     private var hasReadLog = false
     private var missedBytes: UInt64 = 0
 
-    private init(job: String, isAttached: Bool, session: Session) {
+    private init(job: String, session: Session) {
         self.job = job
-        self.isAttached = isAttached
         self.session = session
         cursor = LogsCursor(LogsStart { $0.reference = job })
     }
@@ -144,14 +142,6 @@ struct OneOffRun {
         }
     }
 
-    private static func chooseStreams(of job: inout ServiceSpec, _ session: Session) throws(Failure) {
-        let wantsInput = InputFlags.passesInput(session.parsed)
-        // The managers refuse input that they can't pass on.
-        guard try session.hasLevel(FeatureLevel.migrations) || wantsInput else { return }
-        job.task?.isAttached = true
-        job.task?.program?.openInput = wantsInput
-    }
-
     /// A rotation would otherwise stop the command halfway, or retire its login.
     private static func pinVersions(in spec: inout ServiceSpec, _ session: Session) throws(Failure) {
         guard var program = spec.task?.program else { return }
@@ -185,7 +175,7 @@ struct OneOffRun {
             guard unsafe Self.interruption == 0 else { return nil }
             guard case .tasks(let list)? = try ask(.listTasks(request)).result else { throw .unexpected }
             last = list.tasks.first?.task ?? StoredTask()
-            if isAttached, !hasHadStreams, last.state == .ready { try passStreams(of: last, until: deadline) }
+            if !hasHadStreams, last.state == .ready { try passStreams(of: last, until: deadline) }
             if !hasHadStreams, last.state >= .running, last.state != .rejected, last.state != .orphaned {
                 try showNewOutput()
             }
@@ -201,7 +191,7 @@ struct OneOffRun {
             throw Failure(
                 .unspecified, "the output is incomplete",
                 why: "\(missedBytes) bytes were dropped before they could be shown",
-                try: "upgrade all nodes, or use conclave exec")
+                try: "the same command again, or conclave exec")
         }
         if let code = last.status?.exitCode { return code }
         guard last.state != .complete else { return 0 }
@@ -223,7 +213,7 @@ struct OneOffRun {
         do throws(Failure) {
             code = try session.client().exec(start) { unsafe Self.interruption != 0 || ContinuousClock.now >= deadline }
         } catch {
-            // The task has moved on by itself: it has failed, or its node is of an earlier release.
+            // The task has moved on by itself: it has failed, for example.
             if [.conflict, .notFound].contains(error.code) { return }
             throw Failure(
                 .unspecified, "the command's output is incomplete",
@@ -241,7 +231,7 @@ struct OneOffRun {
     private mutating func showNewOutput() throws(Failure) {
         if !exchange(&hasReadLog, with: true), !Output.isTerminal(STDOUT_FILENO) {
             session.printWarning(
-                "until all nodes are upgraded, the output is read as lines of text, and may not be exact")
+                "the output is read from the task's log, as lines of text, and may not be exact")
         }
         try session.client().readLogs(cursor.start) { (message) throws(Failure) in
             guard cursor.advance(over: message) else { return }

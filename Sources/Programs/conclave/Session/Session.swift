@@ -18,7 +18,7 @@ final class Session {
     private var connected: ClusterClient?
     /// The feature level that the cluster is known to have reached. It is asked for again only if a request needs more:
     /// the status is costly, and a stack may need thousands of requests.
-    private(set) var knownLevel = FeatureLevel.lowest
+    private var knownLevel = FeatureLevel.previous
     private(set) lazy var causes = CauseWatch(self)
 
     init(_ parsed: Parsed<Handler>) {
@@ -51,7 +51,7 @@ final class Session {
     /// The next request makes a new connection.
     func dropConnection() {
         connected = nil
-        knownLevel = FeatureLevel.lowest
+        knownLevel = FeatureLevel.previous
     }
 
     /// Asks the daemon; a failure in the reply is thrown, and its warnings are printed.
@@ -63,7 +63,7 @@ final class Session {
 
     /// For the preview of a change that the user has not asked for, whose warnings would only confuse.
     func askWithoutWarnings(_ operation: Operation) throws(Failure) -> Reply {
-        // A leader of an earlier version would drop what it does not know, and report a success.
+        // A leader of the previous release would drop what it does not know, and report a success.
         if operation.level > knownLevel,
             case .status(let status)? = try askDaemon(.getStatus(GetStatus())).result, status.leader != .none
         {
@@ -72,6 +72,14 @@ final class Session {
         let reply = try sendAgainIfOvertaken(operation)
         if case .status(let status)? = reply.result { knownLevel = max(knownLevel, status.level) }
         return shown(reply)
+    }
+
+    /// Whether the cluster works at this feature level or a later one, for a command that can do without a new feature.
+    func hasLevel(_ level: UInt32) throws(Failure) -> Bool {
+        guard level > knownLevel else { return true }
+        guard case .status(let status)? = try askDaemon(.getStatus(GetStatus())).result else { throw .unexpected }
+        // Level 0 means that the node does not know the level. The next request then fails too, with a better reason.
+        return status.level >= level || status.level == 0
     }
 
     var hidesOutput: Bool { parsed.has(Flags.noOutput.name) }

@@ -29,7 +29,7 @@ struct RemadeFolders {
         let mounting = held.filter { service in
             service.kind == .service && service.spec?.task?.program?.mounts.contains { $0.hostPath != nil } == true
         }
-        guard !mounting.isEmpty, try session.hasLevel(FeatureLevel.provenNodes) else { return }
+        guard !mounting.isEmpty else { return }
         let request = ListTasks { $0.services = mounting.map(\.id.description) }
         let running = try TaskCommands.listTasks(request, session).filter { shown in
             shown.task.map { $0.isActive && $0.state == .running && !$0.isStep } == true

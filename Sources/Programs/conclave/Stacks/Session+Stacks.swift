@@ -4,21 +4,13 @@ import Model
 import Wire
 
 extension Session {
-    /// Whether the cluster works at this feature level or a later one.
-    func hasLevel(_ level: UInt32) throws(Failure) -> Bool {
-        guard level > knownLevel else { return true }
-        guard case .status(let status)? = try askDaemon(.getStatus(GetStatus())).result else { throw .unexpected }
-        // Level 0 means that the node does not know the level. The next request then fails too, with a better reason.
-        return status.level >= level || status.level == 0
-    }
-
     /// Warns if `--label-add` or `--label-rm` names the label that has an object's stack. The cluster ignores such a
     /// change.
     func warnOfStackLabel() {
         let isNamed =
             labels(parsed.list("label-add"))[StackLabel.namespace] != nil
             || parsed.list("label-rm").contains(StackLabel.namespace)
-        guard isNamed, (try? hasLevel(FeatureLevel.networks)) == true else { return }
+        guard isNamed else { return }
         printWarning("the label \(StackLabel.namespace) is not changed: an object's stack is set when it is created")
     }
 }

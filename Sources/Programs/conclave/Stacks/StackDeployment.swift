@@ -52,7 +52,7 @@ struct StackDeployment {
         (definition, context) = try files.readStack(refusal)
         guard !stack.isEmpty else { throw Failure(.invalid, "a stack must have a name") }
         upload = try PieceUpload(stack: stack, session)
-        networks = try StackNetworks(session)
+        networks = StackNetworks(session)
         before = try StackObjects(of: stack, networks, session)
         let held = before.services.lazy.compactMap(\.origin).first
         var origin = StackOrigin {
@@ -78,7 +78,10 @@ struct StackDeployment {
         if before.services.isEmpty || session.parsed.has("notes") {
             definition.composeDifferences.forEach(session.printNote)
         }
-        try adaptToLevel(origin)
+        upload.deploy.origin = origin
+        if session.parsed.has("prune") {
+            upload.deploy.spared = definition.inactiveServices.filter(Set(before.services.map(\.name)).contains)
+        }
     }
 
     /// Shows the notes about the files, unless the last deploy had the same.
@@ -92,27 +95,6 @@ struct StackDeployment {
             for warning in definition.warnings { session.printNote("\(warning.mark): \(warning.message)") }
         }
         return hash.value
-    }
-
-    /// During an upgrade, managers of the earlier release can't store newer settings. This leaves those settings out,
-    /// with a warning, so that the stack can still be deployed.
-    private mutating func adaptToLevel(_ origin: StackOrigin) throws(Failure) {
-        let spared = definition.inactiveServices.filter(Set(before.services.map(\.name)).contains)
-        if session.parsed.has("prune") { upload.deploy.spared = spared }
-        guard try !session.hasLevel(FeatureLevel.composeKeys) else { return upload.deploy.origin = origin }
-        let written = definition.services
-        let keepsOrder = try session.hasLevel(FeatureLevel.order)
-        for index in written.indices {
-            definition.services[index].aliases = []
-            definition.services[index].links = []
-            definition.services[index].task?.program?.forbidsNewPrivileges = false
-        }
-        if written != definition.services {
-            session.printWarning("container_name, links and security_opt are ignored until every manager is upgraded")
-        }
-        guard !keepsOrder, written.contains(where: { !$0.dependencies.isEmpty }) else { return }
-        session.printWarning("depends_on is ignored until every manager is upgraded")
-        for index in written.indices { definition.services[index].dependencies = [] }
     }
 
     /// Deploys the stack, and returns the rollouts of the secrets and configs that have changed.
@@ -289,7 +271,7 @@ struct StackDeployment {
     /// Sends all pieces, which stay invisible until they are published.
     private mutating func stagePieces() throws(Failure) {
         try networks.warnOfDifferences(definition.networks)
-        for spec in networks.deployable(definition.networks) {
+        for spec in definition.networks {
             let put = PutNetwork { $0.spec = spec }
             try naming(piece: "network \(spec.name)") { () throws(Failure) in try upload.stageNetwork(put) }
         }

@@ -32,8 +32,7 @@ struct StackDrivers {
         let list = ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }
         guard case .secrets(let answer)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
         for secret in answer.secrets.compactMap(\.secret) { held[secret.name.lowercased()] = secret }
-        let ordered =
-            try session.hasLevel(FeatureLevel.order) ? Self.orderedSecrets(of: stack, definition, held: held) : []
+        let ordered = Self.orderedSecrets(of: stack, definition, held: held)
         var seeds: Set<String> = []
         for item in definition.secrets.reversed() where item.isSent {
             guard !ordered.contains(item.name) else {

@@ -4,39 +4,17 @@ import Model
 import Wire
 
 /// Lists, checks and removes the networks of stacks.
-///
-/// A cluster that is being upgraded from an early release can't store networks yet. Each node then creates a plain
-/// bridge for every network that its tasks name. This type hides that difference from the stack commands: in such a
-/// cluster, for example, a stack's list of networks is simply empty.
 struct StackNetworks {
     private let session: Session
-    private let areStored: Bool
 
-    init(_ session: Session) throws(Failure) {
-        self.session = session
-        areStored = try session.hasLevel(FeatureLevel.networks)
-    }
-
-    /// The networks that a deploy uploads. A cluster that stores no networks gets none of those that work as plain
-    /// bridges. It does get the others, such as an internal network, so that it refuses the deploy instead of ignoring
-    /// their settings.
-    func deployable(_ networks: [NetworkSpec]) -> [NetworkSpec] {
-        guard !areStored else { return networks }
-        let demanding = networks.filter { $0.driver == "overlay" || $0.isInternal || !$0.subnet.isEmpty }
-        guard session.parsed.has("ignore-unsupported") else { return demanding }
-        for network in demanding {
-            session.printWarning(
-                "network \(network.name) is a plain bridge of each node until all managers are upgraded")
-        }
-        return []
-    }
+    init(_ session: Session) { self.session = session }
 
     /// Warns if the files declare a network that exists outside the stack with other settings. Stacks share a network
     /// by giving it the same name, and it keeps the settings with which it was created.
     func warnOfDifferences(_ declared: [NetworkSpec]) throws(Failure) {
         // A network whose name begins with the stack's is not shared.
         let named = declared.filter { !$0.name.hasPrefix("\($0.labels[StackLabel.namespace] ?? "")_") }
-        guard areStored, !named.isEmpty else { return }
+        guard !named.isEmpty else { return }
         for held in try list(ListObjects()).compactMap(\.network) where held.id != .none && !held.isImplicit {
             guard let wanted = named.first(where: { $0.name == held.name }),
                 wanted.labels[StackLabel.namespace] != held.spec?.labels[StackLabel.namespace],
@@ -50,7 +28,7 @@ struct StackNetworks {
 
     /// The names of the cluster's networks, stored or not.
     func knownNames() throws(Failure) -> Set<String> {
-        areStored ? Set(try list(ListObjects()).compactMap(\.network?.name)) : []
+        Set(try list(ListObjects()).compactMap(\.network?.name))
     }
 
     static func differences(of held: Network, from wanted: NetworkSpec) -> [String] {
@@ -69,7 +47,7 @@ struct StackNetworks {
     }
 
     func list(of stack: String) throws(Failure) -> [ShownNetwork] {
-        areStored ? try list(ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] }) : []
+        try list(ListObjects { $0.filters = [StackCommands.namespaceFilter(stack)] })
     }
 
     /// Removes a network once its last task has ended. If it is still in use at `limit`, it stays, with a note.

@@ -74,7 +74,7 @@ struct StackRemoval {
         }
         let objects = Self.removalOrder(
             try StackCommands.stackServices(stack, session), secrets, configs.configs.compactMap(\.config))
-        let networks = try StackNetworks(session)
+        let networks = StackNetworks(session)
         let ownNetworks = try networks.list(of: stack).compactMap(\.network)
         if objects.isEmpty, ownNetworks.isEmpty, secrets.isEmpty {
             session.printNote("Nothing found in stack: \(stack.printable)")

@@ -25,7 +25,7 @@ enum CopyCommand {
 
             A file that is itself a mount, or is in a folder that you may not write to, can only be overwritten. cp \
             first receives all of it into temporary space, and refuses if there is no room for that second copy. With \
-            --in-place, and on a node of release 0.10.0, such a file is overwritten as the copy arrives, so an \
+            --in-place, such a file is overwritten as the copy arrives, so an \
             interruption leaves only a part of it.
             """,
         examples: [

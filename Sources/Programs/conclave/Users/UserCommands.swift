@@ -181,12 +181,12 @@ enum UserCommands {
     }
 
     /// Whether the cluster will tell this client what the user has left. If not, the user's secrets must be listed before
-    /// the removal: an earlier level keeps no record, and administrators who remove themselves can ask nothing afterwards.
+    /// the removal: administrators who remove themselves can ask nothing afterwards.
     private static func canListLeftovers(of user: User, _ session: Session) throws(Failure) -> Bool {
         guard case .status(let status)? = try session.askDaemon(.getStatus(GetStatus())).result else {
             throw .unexpected
         }
-        return status.level >= FeatureLevel.leavers && status.asker?.name != user.name
+        return status.asker?.name != user.name
     }
 
     private static let resume: Verb = Verb(
