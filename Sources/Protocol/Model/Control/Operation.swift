@@ -236,7 +236,7 @@ extension Operation {
         case .claimFolder: Row(.here, .reads, .claim, .daemon)
 
         case .getStatus(let get): Row(get.local ? .here : .leader, .reads, .view, .cluster)
-        case .changeCluster(let change): Row(.leader, .changes, .update, .cluster, level: change.level)
+        case .changeCluster: Row(.leader, .changes, .update, .cluster)
         case .watchEvents: Row(.anyManager, .reads, .view, .events)
         case .readAudit: Row(.anyManager, .reads, .read, .audit)
         case .getJoinToken(let get) where get.isChange: Row(.leader, .changes, .create, .keys)
@@ -248,78 +248,49 @@ extension Operation {
         case .listNodes(let list): Row(.leader, .lists(list), .view, .node)
         case .changeNode: Row(.leader, .changes, .update, .node)
         case .deleteNode: Row(.leader, .changes, .remove, .node)
-        case .declareLost: Row(.leader, .changes, .update, .node, level: FeatureLevel.keptData)
+        case .declareLost: Row(.leader, .changes, .update, .node)
 
         case .listSecrets(let list): Row(.leader, .lists(list), list.filtersByHash ? .read : .view, .secret)
-        case .putSecret(let put) where put.concernsKeys:
-            Row(.leader, .changes, .create, .secret, level: FeatureLevel.dataKeys)
-        case .replaceSecret(let replace) where replace.concernsKeys:
-            Row(.leader, .changes, .update, .secret, level: FeatureLevel.dataKeys)
-        case .putSecret(let put) where put.concernsRotation:
-            Row(.leader, .changes, .create, .secret, level: FeatureLevel.drivers)
-        case .replaceSecret(let replace) where replace.concernsRotation:
-            Row(.leader, .changes, .update, .secret, level: FeatureLevel.drivers)
-        case .putSecret(let put): Row(.leader, .changes, .create, .secret, level: put.spec?.templating?.level)
-        case .replaceSecret(let replace): Row(.leader, .changes, .update, .secret, level: replace.change?.level)
+        case .putSecret: Row(.leader, .changes, .create, .secret)
+        case .replaceSecret: Row(.leader, .changes, .update, .secret)
         case .deleteSecret: Row(.leader, .changes, .remove, .secret)
         // It names users, so the monitor socket does not get it.
-        case .reportSecrets: Row(.leader, .lists(byName: false), .read, .secret, level: FeatureLevel.reports)
+        case .reportSecrets: Row(.leader, .lists(byName: false), .read, .secret)
 
         // A config that is asked for by name comes with its data.
         case .listConfigs(let list):
             Row(.leader, .lists(list), list.references.isEmpty && !list.filtersByHash ? .view : .read, .config)
-        case .putConfig(let put) where put.change?.asksForBase64 == true:
-            Row(.leader, .changes, .create, .config, level: FeatureLevel.dataKeys)
-        case .putConfig(let put): Row(.leader, .changes, .create, .config, level: put.spec?.templating?.level)
-        case .replaceConfig(let replace): Row(.leader, .changes, .update, .config, level: replace.change?.level)
+        case .putConfig: Row(.leader, .changes, .create, .config)
+        case .replaceConfig: Row(.leader, .changes, .update, .config)
         case .deleteConfig: Row(.leader, .changes, .remove, .config)
 
-        case .listGrants(let list): Row(.leader, .lists(list), .view, .grant, level: FeatureLevel.consumers)
-        case .putService(let put) where put.spec?.kind == .grant:
-            Row(.leader, .changes, .create, .grant, level: FeatureLevel.consumers)
-        case .replaceService(let replace) where replace.spec?.kind == .grant:
-            Row(.leader, .changes, .update, .grant, level: FeatureLevel.consumers)
-        case .deleteGrant: Row(.leader, .changes, .remove, .grant, level: FeatureLevel.consumers)
-        case .listTasks(let list) where !list.grants.isEmpty:
-            Row(.leader, .lists(byName: false), .view, .grant, level: FeatureLevel.consumers)
+        case .listGrants(let list): Row(.leader, .lists(list), .view, .grant)
+        case .putService(let put) where put.spec?.kind == .grant: Row(.leader, .changes, .create, .grant)
+        case .replaceService(let replace) where replace.spec?.kind == .grant: Row(.leader, .changes, .update, .grant)
+        case .deleteGrant: Row(.leader, .changes, .remove, .grant)
+        case .listTasks(let list) where !list.grants.isEmpty: Row(.leader, .lists(byName: false), .view, .grant)
 
         case .listServices(let list): Row(.leader, .lists(list), .view, .service)
-        case .putService(let put): Row(.leader, .changes, .create, .service, level: put.spec?.level)
-        case .replaceService(let replace):
-            Row(.leader, .changes, .update, .service, level: replace.restart ? FeatureLevel.users : replace.spec?.level)
+        case .putService: Row(.leader, .changes, .create, .service)
+        case .replaceService: Row(.leader, .changes, .update, .service)
         case .deleteService: Row(.leader, .changes, .remove, .service)
         case .listTasks: Row(.leader, .lists(byName: false), .view, .task)
 
-        case .putPiece(let put): Row(.leader, .changes, .update, .stack, level: put.level)
-        case .deployStack(let deploy): Row(.leader, .changes, .update, .stack, level: deploy.level)
-        case .rollBackStack: Row(.leader, .changes, .update, .stack, level: FeatureLevel.provenSpecs)
-        case .steerStack: Row(.leader, .changes, .update, .stack, level: FeatureLevel.stoppedStacks)
+        case .putPiece, .deployStack, .rollBackStack, .steerStack: Row(.leader, .changes, .update, .stack)
 
-        case .listNetworks(let list): Row(.leader, .lists(list), .view, .network, level: FeatureLevel.networks)
-        case .putNetwork: Row(.leader, .changes, .create, .network, level: FeatureLevel.networks)
-        case .convertNetwork(let convert): Row(.leader, .changes, .update, .network, level: convert.level)
-        case .deleteNetwork: Row(.leader, .changes, .remove, .network, level: FeatureLevel.networks)
+        case .listNetworks(let list): Row(.leader, .lists(list), .view, .network)
+        case .putNetwork: Row(.leader, .changes, .create, .network)
+        case .convertNetwork: Row(.leader, .changes, .update, .network)
+        case .deleteNetwork: Row(.leader, .changes, .remove, .network)
 
-        case .listVolumes(let list): Row(.leader, .lists(list), .view, .volume, level: FeatureLevel.volumes)
-        case .changeVolume: Row(.leader, .changes, .update, .volume, level: FeatureLevel.volumes)
+        case .listVolumes(let list): Row(.leader, .lists(list), .view, .volume)
+        case .changeVolume: Row(.leader, .changes, .update, .volume)
 
-        case .listUsers(let list): Row(.leader, .lists(list), .read, .user, level: FeatureLevel.users)
-        case .listReaders(let list) where !list.audience.isEmpty:
-            Row(.leader, .reads, .read, .user, level: FeatureLevel.identityTokens)
-        case .changeAllowances(let change) where change.added.contains(where: { $0.kind == .audience }):
-            Row(.leader, .changes, .update, .user, level: FeatureLevel.identityTokens)
-        case .listReaders(let list) where !list.leaver.isEmpty:
-            Row(.leader, .reads, .read, .user, level: FeatureLevel.leavers)
-        case .changeUser(let change) where change.signOn != nil || change.endsSignOn:
-            Row(.leader, .changes, .update, .user, level: FeatureLevel.signOn)
-        case .changeUser(let change) where change.settles:
-            Row(.leader, .changes, .update, .user, level: FeatureLevel.leavers)
-        case .changeAllowances(let change) where change.added.contains(where: { $0.kind == .alias }):
-            Row(.leader, .changes, .update, .user, level: FeatureLevel.leavers)
-        case .listReaders: Row(.leader, .reads, .read, .user, level: FeatureLevel.users)
-        case .changeUser, .changeAllowances: Row(.leader, .changes, .update, .user, level: FeatureLevel.users)
-        case .listStacks(let list): Row(.leader, .lists(list), .view, .stack, level: FeatureLevel.users)
-        case .logIn: Row(.leader, .changes, .logIn, .user, level: FeatureLevel.users)
+        case .listUsers(let list): Row(.leader, .lists(list), .read, .user)
+        case .listReaders: Row(.leader, .reads, .read, .user)
+        case .changeUser, .changeAllowances: Row(.leader, .changes, .update, .user)
+        case .listStacks(let list): Row(.leader, .lists(list), .view, .stack)
+        case .logIn: Row(.leader, .changes, .logIn, .user)
 
         case .listRollouts(let list): Row(.leader, .lists(list), .view, .rollout)
         case .changeRollout: Row(.leader, .changes, .update, .rollout)
@@ -339,92 +310,6 @@ extension ListObjects {
     }
 }
 
-extension ChangeCluster {
-    fileprivate var level: UInt32? {
-        if !confirmedKey.isEmpty { return FeatureLevel.identityTokens }
-        if concernsMove { return FeatureLevel.moves }
-        if testsNotifications { return FeatureLevel.slowFaults }
-        if authority != nil { return FeatureLevel.certificates }
-        if concernsPools { return FeatureLevel.paths }
-        return accept != nil || reopen != nil ? FeatureLevel.problems : compromised.isEmpty ? nil : FeatureLevel.sets
-    }
-}
-
-extension ConvertNetwork {
-    fileprivate var level: UInt32 { leavesEngineNetwork ? FeatureLevel.moves : FeatureLevel.networks }
-}
-
-extension DeployStack {
-    fileprivate var level: UInt32? { origin == nil && spared.isEmpty ? nil : FeatureLevel.composeKeys }
-}
-
-extension Driver {
-    fileprivate var level: UInt32? { self == .golang ? FeatureLevel.consumers : nil }
-}
-
-extension VersionChange {
-    fileprivate var level: UInt32? {
-        if asksForBase64 { return FeatureLevel.dataKeys }
-        if trial != .unspecified { return FeatureLevel.untriedLogins }
-        if rollout?.leaked == true { return FeatureLevel.signingKeys }
-        return checks || retiresOld ? FeatureLevel.logins : along.isEmpty && !retire ? nil : FeatureLevel.sets
-    }
-}
-
-// To an earlier manager, the mark of a key is a label that protects nothing. And its apply refuses a recipe in base64,
-// even beside a config.
-
-extension VersionChange {
-    fileprivate var asksForBase64: Bool { recipe.hasPrefix("base64") }
-}
-
-extension PutSecret {
-    fileprivate var concernsKeys: Bool { spec?.labels[ApplicationKey.label] != nil || change?.asksForBase64 == true }
-}
-
-extension ReplaceSecret {
-    fileprivate var concernsKeys: Bool { labelsAdded[ApplicationKey.label] != nil || change?.asksForBase64 == true }
-}
-
-extension ServiceSpec {
-    fileprivate var level: UInt32? {
-        let level = max(levelOfParts ?? 0, task?.program?.optionLevel ?? 0, task.nodeLevel)
-        return level == 0 ? nil : level
-    }
-
-    private var levelOfParts: UInt32? {
-        let task = task ?? TaskSpec()
-        let program = task.program ?? ProgramSpec()
-        if task.isAttached { return FeatureLevel.migrations }
-        if !aliases.isEmpty || !links.isEmpty || task.container?.neverPulls == true { return FeatureLevel.composeKeys }
-        if !dependencies.isEmpty || job?.isOneOff == true { return FeatureLevel.order }
-        if task.dockerAPI != .unspecified || labels[DockerAPILevel.label] != nil { return FeatureLevel.gateway }
-        if task.container?.unpinned == true { return FeatureLevel.returns }
-        let isPlain =
-            job == nil && !usesDNSRoundRobin && task.ports.isEmpty && task.logging == nil
-            && (task.container != nil || task.networks.isEmpty) && program.sysctls.pairs.isEmpty && program.dns == nil
-            && program.devices.isEmpty
-        return !isPlain ? FeatureLevel.networks : program.reaction == nil ? nil : FeatureLevel.sets
-    }
-}
-
-extension PutPiece {
-    fileprivate var level: UInt32? {
-        switch piece {
-        case .secret(let put) where put.concernsKeys: FeatureLevel.dataKeys
-        case .config(let put) where put.change?.asksForBase64 == true: FeatureLevel.dataKeys
-        case .secret(let put) where put.spec?.isGeneratedOnce == true: FeatureLevel.order
-        case .secret(let put) where put.concernsRotation: FeatureLevel.drivers
-        case .service(let put) where put.spec?.task?.container?.lookup ?? 0 > 0:
-            max(FeatureLevel.returns, put.spec?.level ?? 0)
-        case .service(let put): put.spec?.level
-        case .secret(let put): put.spec?.templating?.level
-        case .config(let put): put.spec?.templating?.level
-        case nil: network == nil ? nil : FeatureLevel.networks
-        }
-    }
-}
-
 extension PreviewChange {
     /// The changes that are set; the first one is previewed.
     package var operations: [Operation] {
@@ -435,6 +320,6 @@ extension PreviewChange {
         return all.compactMap { $0 }
     }
 
-    fileprivate var level: UInt32? { operations.map { $0.level }.max() }
+    fileprivate var level: UInt32? { operations.map(\.level).max() }
     fileprivate var object: Permission.Object { operations.first?.row.permission.object ?? .cluster }
 }

@@ -15,7 +15,7 @@ struct RequestRow {
     let permission: Permission
     let level: UInt32
 
-    /// - Parameter level: `nil` if every cluster can carry the request out.
+    /// - Parameter level: `nil` if the previous release can carry the request out.
     init(
         _ route: Request.Route, _ effect: Effect, _ action: Permission.Action, _ object: Permission.Object,
         level: UInt32? = nil
@@ -23,7 +23,7 @@ struct RequestRow {
         self.route = route
         self.effect = effect
         permission = Permission(action, object)
-        self.level = level ?? FeatureLevel.lowest
+        self.level = level ?? FeatureLevel.previous
     }
 }
 
@@ -68,13 +68,15 @@ extension Request {
 extension Operation {
     var namesObjects: Bool { row.effect == .lists(byName: true) }
 
-    /// The lowest level at which a cluster carries out all that the operation asks for. An earlier version would
+    /// The lowest level at which a cluster carries out all that the operation asks for. The previous release would
     /// ignore the fields that it does not know, and report a success.
     package var level: UInt32 { row.level }
 
+    /// A level below the previous release's counts as that one: either it is not known yet, or `OldClusterCheck` refuses it.
+    ///
     /// - Throws: `unimplemented` if a cluster at the level `actual` can't carry the operation out.
     package func checkLevel(_ actual: UInt32) throws(Failure) {
-        guard level > max(actual, FeatureLevel.lowest) else { return }
+        guard level > max(actual, FeatureLevel.previous) else { return }
         throw Failure(
             .unimplemented, "this cluster can't do that yet",
             why: "it works at a lower feature level until every manager offers level \(level)",
