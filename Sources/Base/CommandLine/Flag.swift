@@ -15,8 +15,6 @@ package struct Flag: Sendable {
     /// The long name, without dashes.
     package var name: String
     package var short: Character?
-    /// Other long names, which are understood but not shown.
-    package var aliases: [String] = []
     package var value = Value.boolean
     /// The value's name in help: `string`, `list`, `duration`, `bytes`.
     package var placeholder = ""
@@ -44,14 +42,13 @@ package struct Flag: Sendable {
     /// An option with a text value; if it is given twice, the last one wins.
     package static func text(
         _ name: String, _ short: Character? = nil, _ placeholder: String = "string", _ help: String,
-        defaultValue: String = "", variable: String = "", aliases: [String] = []
+        defaultValue: String = "", variable: String = ""
     ) -> Flag {
         var flag = Flag(name, short, help)
         flag.value = .text
         flag.placeholder = placeholder
         flag.defaultValue = defaultValue
         flag.variable = variable
-        flag.aliases = aliases
         if placeholder == "path" { flag.offers = [.files] }
         return flag
     }
@@ -97,9 +94,6 @@ package struct Flag: Sendable {
 
 extension Flag {
     var takesValue: Bool { value != .boolean }
-
-    /// Whether `name`, a long name without dashes, means this option.
-    func answers(to name: String) -> Bool { self.name == name || aliases.contains(name) }
 
     /// The reason why `text` is not a valid value; `nil` if it is valid.
     func complaint(about text: String) -> String? {

@@ -16,8 +16,7 @@ enum SwarmCommands {
 
     private static let advertise = Flag.text(
         "advertise-addr", nil, "string",
-        "Address at which other nodes reach this one: an IP address, host name or interface, with or without :PORT",
-        aliases: ["advertise"])
+        "Address at which other nodes reach this one: an IP address, host name or interface, with or without :PORT")
     private static let availability = Flag.text(
         "availability", nil, "string", "Whether the node accepts tasks: \"active\", \"pause\" or \"drain\"",
         defaultValue: "active"

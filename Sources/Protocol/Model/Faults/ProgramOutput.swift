@@ -39,11 +39,3 @@ public struct ProgramOutput: Hashable, Sendable, CustomStringConvertible, Expres
         )
     }
 }
-
-extension HeldVersion {
-    @available(*, deprecated, message: "use commandOutput, which keeps the text out of logs")
-    public var output: String {
-        get { commandOutput.text }
-        set { commandOutput.text = newValue }
-    }
-}
