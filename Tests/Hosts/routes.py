@@ -197,15 +197,9 @@ def failed_step():
 
 
 def squatter():
-    """an ordinary user's program that takes the lock's old name while the daemon restarts"""
+    """another program that takes the networks' lock while the daemon restarts"""
     with booted(m1="none", w1="none") as cluster:
         cluster.deploy()
-        cluster.control("kill", "w1")
-        cluster.must(
-            "w1", f"setsid setpriv --reuid 65534 socat ABSTRACT-LISTEN:conclave-networks /dev/null {DETACHED} sleep 1"
-        )
-        cluster.control("daemon", "w1")
-        cluster.expect_sound("beside that program")
         cluster.control("kill", "w1")
         holder = cluster.must(
             "w1", f"setsid flock -F /run/conclave-networks-*.lock sleep 1d {DETACHED} echo $!; sleep 1"

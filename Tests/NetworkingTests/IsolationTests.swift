@@ -39,8 +39,8 @@ import Wire
         return task
     }
 
-    private static func plan(of node: Int, _ drawn: IsolationCase, earlier: Bool = false) -> NetworkPlan {
-        var (view, circumstances) = (Scene().view, NetworkPlan.Circumstances())
+    private static func plan(of node: Int, _ drawn: IsolationCase) -> NetworkPlan {
+        var view = Scene().view
         var own: [NetworkedTask] = []
         for (service, task) in zip(drawn.services, drawn.services.map(task)) where !task.addresses.isEmpty {
             var row = TaskEndpoint { ($0.taskID, $0.addresses, $0.names) = (task.id, task.addresses, [service.name]) }
@@ -48,8 +48,8 @@ import Wire
             view.takeRows([NetworkRow { $0.task = row }], beginsSession: false)
             if service.node == node { own.append(NetworkedTask(task, .ready)) }
         }
-        if earlier { circumstances.earlierTasks = Set(own.map(\.id)) }
-        return NetworkPlan(view, own, node: Scene.node(UInt64(node) + 1), own: NodeNetwork(), circumstances)
+        return NetworkPlan(
+            view, own, node: Scene.node(UInt64(node) + 1), own: NodeNetwork(), NetworkPlan.Circumstances())
     }
 
     private static func elements(of set: String, in table: String) -> [String] {
@@ -92,14 +92,5 @@ import Wire
                     ], "\(asker.name) to \(server.name) of \(drawn)")
             }
         }
-    }
-
-    @Test func `a task from before the upgrade keeps its way out, which is a fault, and gets no zone`() {
-        var drawn = IsolationCase(seed: 1, services: 1)
-        (drawn.services[0].networks, drawn.services[0].isCutOff) = (IsolationCase.networks.filter(\.isInternal), false)
-        let (plan, host) = (Self.plan(of: 0, drawn, earlier: true), ObservedHost(links: []))
-        let table = RuleSet(plan, held: []).text
-        #expect(["outward", "earlier", "zoned"].map { Self.elements(of: $0, in: table).count } == [1, 1, 0])
-        #expect(plan.leakFaults(host).map(\.reason) == [.notIsolated] && Self.plan(of: 0, drawn).leakFaults(host) == [])
     }
 }

@@ -10,20 +10,4 @@ extension NetworkPlan {
             subject: others.first { $0 != pool.subnet && own.route(hiddenBy: $0) == nil }?.description ?? "", advice: ""
         )
     }
-
-    /// The services whose tasks from before 0.9.0 reach more than their networks allow.
-    package func leakFaults(_ host: ObservedHost) -> [Fault] {
-        let hasBridge = host.links.keys.contains {
-            ObservedHost.isPodmans(link: $0) && !$0.hasPrefix(HostNames.localPrefix)
-        }
-        var seen: Set<String> = []
-        let leaking = tasks.filter { $0.leaks || $0.isEarlier && $0.isOutward && hasBridge }
-        return leaking.filter { seen.insert($0.task.serviceName).inserted }.prefix(4).map { own in
-            let name = own.task.serviceName
-            let target = own.leaks ? "the outside" : "Podman's other networks"
-            return Fault(
-                .notIsolated, text: "the tasks of \(name) were started before the upgrade, and still reach \(target)",
-                subject: name, advice: "")
-        }
-    }
 }

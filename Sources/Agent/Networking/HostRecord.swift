@@ -11,8 +11,6 @@ package struct HostRecord: Equatable, Sendable {
     var zoned: Set<String> = []
     /// The node's address on its links.
     var address: IPv4Address?
-    /// The tasks that were started by a release before 0.9.0, and keep the rules that they began with.
-    package var earlierTasks: Set<TaskID> = []
     /// The processes of Docker, or the word `podman`, whose firewall rules were last seen.
     package var rulesOwners: Set<String> = []
 
@@ -27,7 +25,6 @@ package struct HostRecord: Equatable, Sendable {
             case "forwarder": isOpenedByPodman = true
             case "zoned": zoned.insert(value)
             case "address": address = IPv4Address(value)
-            case "earlier": if let id = TaskID(value) { earlierTasks.insert(id) }
             case "rules": rulesOwners.insert(value)
             default: break
             }
@@ -36,7 +33,7 @@ package struct HostRecord: Equatable, Sendable {
 
     package var text: String {
         var lines = opened.map { "opened \($0)" } + zoned.map { "zoned \($0)" }
-        lines += earlierTasks.map { "earlier \($0)" } + rulesOwners.map { "rules \($0)" }
+        lines += rulesOwners.map { "rules \($0)" }
         if isOpenedByPodman { lines.append("forwarder podman") }
         if let address { lines.append("address \(address)") }
         return lines.sorted().map { $0 + "\n" }.joined()

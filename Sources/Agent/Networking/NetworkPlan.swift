@@ -30,15 +30,10 @@ package struct NetworkPlan: Equatable, Sendable {
         var members: [Member]
         /// Whether it may reach what is outside its networks.
         var isOutward: Bool
-        /// Whether a release before 0.9.0 has started it. It keeps the rules that it began with.
-        var isEarlier = false
-        /// Whether it is outward only for that reason.
-        var leaks = false
     }
 
     /// The inputs of a plan, other than the view and the tasks.
     package struct Circumstances: Equatable, Sendable {
-        package var earlierTasks: Set<TaskID> = []
         /// The nodes that a check of the paths has named, with this one; `nil`: there was no check of late.
         package var checked: [NetworkPeer]?
         /// By this node's clock, for the ends of holds.
@@ -124,7 +119,7 @@ package struct NetworkPlan: Equatable, Sendable {
         isChecked = circumstances.checked != nil
         let visitors = (circumstances.checked ?? []).filter { view.rows[.peer($0.nodeID)] == nil }
         var reachable = choosePeers(view.peers + visitors, hasTunnel: own.tunnelUnavailable.isEmpty)
-        attach(ownTasks, view, earlier: circumstances.earlierTasks)
+        attach(ownTasks, view)
         expectsTasks = view.rows.values.contains { $0.task?.nodeID == node }
         reachable[node] = number
         let endpoints = Self.endpoints(view, ownTasks, node: node).filter { reachable[$0.nodeID] != nil }
@@ -189,7 +184,7 @@ extension NetworkPlan {
         return numbers
     }
 
-    private mutating func attach(_ ownTasks: [NetworkedTask], _ view: NetworkView, earlier: Set<TaskID>) {
+    private mutating func attach(_ ownTasks: [NetworkedTask], _ view: NetworkView) {
         for task in ownTasks.sorted(by: { $0.id < $1.id }) {
             var own = OwnTask(task: task, members: [], isOutward: task.hasOpenLocalNetwork)
             for (offset, joined) in task.networks.enumerated() {
@@ -203,11 +198,6 @@ extension NetworkPlan {
                 // The network for its ports opens no way out of a task's internal local networks.
                 let isOpen = attached[index].isIngress ? !task.hasLocalNetwork : !attached[index].isInternal
                 if isOpen { own.isOutward = true }
-            }
-            own.isEarlier = earlier.contains(task.id)
-            if own.isEarlier, task.hasLocalNetwork, !own.isOutward {
-                own.isOutward = true
-                own.leaks = true
             }
             tasks.append(own)
         }

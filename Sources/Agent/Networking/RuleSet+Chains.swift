@@ -23,8 +23,7 @@ extension RuleSet {
          # A node can't answer its own address through another node, so it is not named to itself as a client.
          set hosts { type mark . ipv4_addr; }
          set virtuals { type ipv4_addr; }
-         # Tasks from before 0.9.0; and the others with a port. A zone would cut the established connections of the first.
-         set earlier { type ipv4_addr; }
+         # The tasks that have a port.
          set zoned { type ipv4_addr; }
          # The host's own links that forward only for us; and each bridge among them, paired with itself.
          set shut { type ifname; }
@@ -208,8 +207,8 @@ extension RuleSet {
           ip saddr != @outward reject with icmpx admin-prohibited
           # Docker protects its bridges itself, and Podman does not.
           oifname "\(HostNames.localPrefix)*" drop
-          oifname "podman*" ip saddr != @earlier ip saddr != @guests drop
-          oifname "cni-podman*" ip saddr != @earlier ip saddr != @guests drop
+          oifname "podman*" ip saddr != @guests drop
+          oifname "cni-podman*" ip saddr != @guests drop
           oifname "docker*" return
           oifname "br-*" return
           oifname "podman*" return

@@ -93,7 +93,7 @@ package struct RuleSet {
         return [
             ("links", links), ("ours", links + [tunnel, ingress]), ("networks", plan.subnets.map { "\($0)" }),
             ("sources", Set(sources).sorted() + ["\(probe) . \(plan.pool.prober)"]),
-            ("earlier", addresses { $0.isEarlier }), ("zoned", addresses { !$0.isEarlier && !$0.task.ports.isEmpty }),
+            ("zoned", addresses { !$0.task.ports.isEmpty }),
             ("shut", forwarding.shut.map { "\"\($0)\"" }),
             ("bridged", forwarding.bridges.map { "\"\($0)\" . \"\($0)\"" }),
             ("visitors", guests.map { "\"\($0.bridge ?? "")\" . \($0.subnet.guests)" }),

@@ -120,7 +120,6 @@ package final class LinuxNetworks: TaskNetworks {
     private func takeOverHost() {
         savedRecord = HostRecord(SmallFile.text(recordPath) ?? "")
         reconciler.record = savedRecord
-        if names.isOfEarlierRelease { reconciler.record.earlierTasks = Set(tasks.map(\.id)) }
         engineRules.owners = savedRecord.rulesOwners
         saveRecord()
         if !view.isKnown, let saved = try? host.files.read(viewPath, limit: 1 << 28) {
@@ -273,7 +272,7 @@ package final class LinuxNetworks: TaskNetworks {
         }
     }
 
-    /// The sentences are for the log, and for a leader of an earlier release.
+    /// The sentences are for the log.
     private func describeFaults() {
         let sentences = faults.map {
             [$0.text, $0.advice].filter { !$0.isEmpty }.joined(separator: ": on that host, ")
@@ -339,9 +338,7 @@ package final class LinuxNetworks: TaskNetworks {
         let own = description
         let path = viewPath
         let changes = changes
-        reconciler.record.earlierTasks.formIntersection(tasks.map(\.id))
         var circumstances = NetworkPlan.Circumstances()
-        circumstances.earlierTasks = reconciler.record.earlierTasks
         circumstances.checked = checked?.peers.values.sorted { $0.number < $1.number }
         circumstances.time = host.time.wallClock
         host.work.job { [circumstances] in

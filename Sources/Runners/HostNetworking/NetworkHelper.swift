@@ -32,14 +32,11 @@ final class NetworkHelper {
 
     private var signature: String { "\(version),\(address)" }
 
-    /// Whether a release before 0.9.0, which recorded only its version, has started the last process.
-    var isOfEarlierRelease: Bool { SmallFile.text(recordPath)?.contains(",") == false }
-
     /// Finds the process of an earlier daemon, or starts one.
     func ensureRunning() throws(SystemError) {
         if process == nil, let (found, signature) = findRecorded() { watch(found, signature) }
         guard let (running, startedAs) = process else { return try startProcess() }
-        let hasOtherAddress = startedAs.contains(",") && !startedAs.hasSuffix(",\(address)")
+        let hasOtherAddress = !startedAs.hasSuffix(",\(address)")
         // The old process's exit frees its sockets, and causes the right process to be started.
         if startedAs != signature, hasOtherAddress || isIdle() { try running.signal(SIGKILL) }
     }

@@ -14,9 +14,7 @@ enum NetworkLock {
         guard file >= 0 else { return false }
         func hasLinks(_ other: String) -> Bool { other != folder && HostPath.facts(of: "\(other)/shared") != nil }
         let holder = SmallFile.text(path) ?? ""
-        guard flock(file, LOCK_EX | LOCK_NB) == 0, holder.isEmpty || !hasLinks(holder),
-            takeEarlierLock() || !DaemonRegistry().paths().contains(where: { hasLinks("\($0)/network") })
-        else {
+        guard flock(file, LOCK_EX | LOCK_NB) == 0, holder.isEmpty || !hasLinks(holder) else {
             close(file)
             return false
         }
@@ -28,20 +26,5 @@ enum NetworkLock {
     static func namespace(of process: String) -> UInt? {
         var facts = stat()
         return unsafe stat("/proc/\(process)/ns/net", &facts) == 0 ? facts.st_ino : nil
-    }
-
-    /// The lock of 0.8.0, an abstract socket. Any user can bind that, so its holder counts only if it has made links.
-    private static func takeEarlierLock() -> Bool {
-        let socket = Glibc.socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        unsafe withUnsafeMutableBytes(of: &address.sun_path) { unsafe $0.copyBytes(from: "\0conclave-networks".utf8) }
-        let isBound = unsafe withUnsafePointer(to: &address) {
-            unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                unsafe bind(socket, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) == 0
-            }
-        }
-        if !isBound { close(socket) }
-        return isBound
     }
 }

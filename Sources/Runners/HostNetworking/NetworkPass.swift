@@ -135,7 +135,7 @@ final class NetworkPass {
                 Self.neededByAll.contains($0.subject) ? .networkFailed : .linkFailed,
                 text: "\($0.subject) can't be set up: \($0.reason)")
         }
-        return Array(failed.prefix(4)) + taken.prefix(9) + (state.map(plan.leakFaults) ?? [])
+        return Array(failed.prefix(4)) + taken.prefix(9)
     }
 
     /// The tasks that drivers can connect to after this pass.
