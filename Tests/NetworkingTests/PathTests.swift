@@ -107,15 +107,6 @@ import Wire
         #expect(advice?.contains(#"nft 'insert rule inet mine pass iifname "br-*" accept'"#) == (stops ? true : nil))
     }
 
-    @Test mutating func `an earlier release is judged by its handshake alone`() throws {
-        scene = Scene(answerProbes: false)
-        populate()
-        host.time = 1000
-        #expect(run(0...30, losing: Self.isFar).map(\.reason) == [.peerSilent])
-        host.readPeers("\(Base64.text(scene.plan.peers[0].publicKey))\t990\n")
-        #expect(run(35...90, losing: Self.isFar) == [])
-    }
-
     @Test mutating func `a lower MTU on the way is measured`() {
         host = ObservedHost(listing: #"[{"ifname":"eth0","mtu":1500}]\#n[]\#n[]\#n[{"dev":"eth0"}]"#)!
         let faults = run(0...30) { $0.bytes > 1400 - 60 }

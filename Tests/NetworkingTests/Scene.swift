@@ -31,11 +31,11 @@ struct Scene {
         $0.target = 80
     }
 
-    init(nodes: UInt64 = 3, answerProbes: Bool = true) {
+    init(nodes: UInt64 = 3) {
         let peers = (1...nodes).map { (number: UInt64) in
             var peer = NetworkPeer { $0.nodeID = Self.node(number) }
             peer.number = UInt32(number)
-            (peer.name, peer.answersProbes) = ("n\(number)", answerProbes)
+            peer.name = "n\(number)"
             peer.publicKey = Bytes([UInt8](repeating: UInt8(number), count: 32))
             peer.endpoint = "192.0.2.\(number):7377"
             return NetworkRow { $0.peer = peer }

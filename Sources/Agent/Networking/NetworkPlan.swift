@@ -46,7 +46,6 @@ package struct NetworkPlan: Equatable, Sendable {
         package var number: UInt32
         var nodeID: NodeID
         var name: String
-        var answersProbes: Bool
         var publicKey: Bytes
         var endpoint: String
         /// Its host's own addresses.
@@ -145,7 +144,7 @@ package struct NetworkPlan: Equatable, Sendable {
             publishPorts(of: service, serving, reachable)
         }
         sharesPorts = !ports.isEmpty
-        findNeededPeers(endpoints)
+        findNeededPeers()
         publishHostPorts(ownTasks)
         names = zones.table(for: tasks, attached)
         let used = reached.union(ports.flatMap(\.backends).map(\.address))
@@ -176,7 +175,7 @@ extension NetworkPlan {
             let endpoint = peer.endpoint.utf8.allSatisfy { "0123456789abcdefABCDEF.:[]".utf8.contains($0) }
             peers.append(
                 Peer(
-                    number: peer.number, nodeID: peer.nodeID, name: peer.name, answersProbes: peer.answersProbes,
+                    number: peer.number, nodeID: peer.nodeID, name: peer.name,
                     publicKey: peer.publicKey, endpoint: endpoint ? peer.endpoint : ""))
             peers[peers.count - 1].hosts = Set(peer.addresses.compactMap { IPv4Address($0) }).sorted()
             numbers[peer.nodeID] = peer.number
@@ -241,16 +240,14 @@ extension NetworkPlan {
         }
     }
 
-    /// The nodes that this one shares a network or a port with. An earlier release has no tunnel before a task of it is
-    /// prepared, so only its ready tasks count.
-    private mutating func findNeededPeers(_ endpoints: [TaskEndpoint]) {
-        let ready = Set(endpoints.filter { $0.state == .ready }.map(\.nodeID))
+    /// The nodes that this one shares a network or a port with.
+    private mutating func findNeededPeers() {
         let backends = ports.flatMap(\.backends)
         let serving = Set(backends.compactMap(\.node))
         let servesAll = backends.contains { $0.node == nil }
         for (index, peer) in peers.enumerated() where !peer.endpoint.isEmpty {
             let isUsed = !peer.addresses.isEmpty || serving.contains(peer.number)
-            peers[index].isNeeded = peer.answersProbes ? isUsed || servesAll : isUsed && ready.contains(peer.nodeID)
+            peers[index].isNeeded = isUsed || servesAll
         }
     }
 

@@ -89,10 +89,8 @@ struct PathBreak: Sendable {
     }
 
     private static func symptom(of leg: PathLeg, _ peers: [NetworkPlan.Peer]) -> String {
-        // A leader of an earlier release sends no names.
         let names = peers.sorted { $0.name < $1.name }.prefix(3).map { peer in
-            peer.name.isEmpty
-                ? peer.endpoint : peer.name.prefix(bytes: 40) + (leg == .tunnel ? " (\(peer.endpoint))" : "")
+            peer.name.prefix(bytes: 40) + (leg == .tunnel ? " (\(peer.endpoint))" : "")
         }
         let others = names.joined(separator: ", ") + (peers.count > 3 ? " and \(peers.count - 3) more" : "")
         return switch leg {

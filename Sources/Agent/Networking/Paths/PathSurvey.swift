@@ -53,7 +53,7 @@ package struct PathSurvey: Sendable {
         }
         add(0, .names, plan.pool.ownAddress, 53)
         add(0, .forwarding, plan.pool.ownAddress, PathProbe.echoPort)
-        for peer in peers where peer.answersProbes {
+        for peer in peers {
             let address = plan.pool.address(ofNode: peer.number)
             add(peer.number, .tasks, address, PathProbe.echoPort)
             add(peer.number, .size, address, PathProbe.echoPort, host.tunnelMTU)
@@ -67,10 +67,7 @@ package struct PathSurvey: Sendable {
     ///
     /// - Parameter nodes: none: those that this node needs.
     package init(_ plan: NetworkPlan, _ host: ObservedHost, checking nodes: [NodeID]) {
-        // An earlier release sets up no links for a check.
-        let peers = plan.peers.filter {
-            $0.isNeeded && nodes.isEmpty || nodes.contains($0.nodeID) && ($0.answersProbes || $0.isNeeded)
-        }
+        let peers = plan.peers.filter { nodes.isEmpty ? $0.isNeeded : nodes.contains($0.nodeID) }
         self.init(
             plan, host, peers: Array(peers.prefix(CheckPaths.mostPeers)), triesPorts: plan.sharesPorts || !nodes.isEmpty
         )
@@ -141,7 +138,7 @@ package struct PathSurvey: Sendable {
     private func failedLeg(to peer: NetworkPlan.Peer) -> PathLeg? {
         let key = Base64.text(peer.publicKey)
         if routes.detour(to: peer.number) != nil { return .route }
-        guard peer.answersProbes, plan.forwards else { return host.hasSession(with: key) ? nil : .tunnel }
+        guard plan.forwards else { return host.hasSession(with: key) ? nil : .tunnel }
         if hasFailed(.tasks, peer.number) {
             return received[key] == receivedBefore[key] && !hasFailed(.forwarding, 0) ? .tunnel : .tasks
         }
