@@ -30,7 +30,7 @@ struct Rows<Row> {
         let ids = byName[reference] ?? byID.keys.filter { reference.count >= leastIDPrefix && $0.hasPrefix(reference) }
         guard ids.count <= 1 else { throw Failure(ambiguous: kind, reference, ids: ids.sorted()) }
         guard let id = ids.first, let index = byID[id] else {
-            throw Failure(.notFound, "\(kind) \(reference) not found")
+            throw Failure(.notFound, "\(kind) \(reference) not found").because(.noSuchObject)
         }
         return all[index]
     }

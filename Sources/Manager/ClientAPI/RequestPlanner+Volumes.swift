@@ -14,7 +14,8 @@ extension RequestPlanner {
         var answer = VolumeList()
         answer.volumes = try page.rows(of: all, named: list.references) { name throws(Failure) in
             guard let volume = all[ReplicatedStore.pageID(ofName: name)] else {
-                throw Failure(.notFound, "volume \(name.quoted) not found", try: "conclave volume ls")
+                throw Failure(.notFound, "volume \(name.quoted) not found", try: "conclave volume ls").because(
+                    .noSuchObject)
             }
             return volume
         } accept: { volume in

@@ -311,7 +311,8 @@ extension RequestPlanner {
             let name = secret.spec?.name ?? ""
             let held = store.secret(named: name)
             guard held != nil || !put.set else {
-                throw Failure(.notFound, "secret \(name) not found", try: "conclave secret create")
+                throw Failure(.notFound, "secret \(name) not found", try: "conclave secret create").because(
+                    .noSuchObject)
             }
             var staged = StagedSecret {
                 $0.spec = secret.spec
@@ -343,7 +344,8 @@ extension RequestPlanner {
             return planned
         case .config(let config):
             if put.set, let name = config.spec?.name, store.config(named: name) == nil {
-                throw Failure(.notFound, "config \(name) not found", try: "conclave config create")
+                throw Failure(.notFound, "config \(name) not found", try: "conclave config create").because(
+                    .noSuchObject)
             }
             let staged = StagedConfig {
                 $0.change = config.change

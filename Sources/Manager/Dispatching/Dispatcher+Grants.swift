@@ -67,7 +67,8 @@ private struct FolderRefusals {
 
     private func denial(of name: String, on node: Node) -> Failure? {
         guard let grant = store.grant(named: name) else {
-            return Failure(.notFound, "grant \(name) not found", try: "conclave grant ls, on a manager")
+            return Failure(.notFound, "grant \(name) not found", try: "conclave grant ls, on a manager").because(
+                .noSuchObject)
         }
         let nodes = GrantNodes(grant)
         let shown = store.shownName(node)

@@ -39,7 +39,7 @@ extension SurveyEngine {
 
 extension ManagerView {
     fileprivate func reachNode(_ id: NodeID) throws(Failure) -> (Node, ChannelID) {
-        guard let node = store.node(id) else { throw Failure(.notFound, "node \(id) not found") }
+        guard let node = store.node(id) else { throw Failure(.notFound, "node \(id) not found").because(.noSuchObject) }
         guard let session = sessionChannel(of: id) else {
             throw Failure(.unavailable, "it is down", try: "conclave node ls")
         }

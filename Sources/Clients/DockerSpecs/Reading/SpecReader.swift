@@ -200,7 +200,9 @@ struct SpecReader {
         if knownNames.contains(target) || networks.contains(where: { $0.name == target }) { return target }
         if let name = knownNames.first(where: { Network.apiID(ofName: $0) == target }) { return name }
         let found = target.utf8.count < leastIDPrefix ? [] : networks.filter { $0.apiID.hasPrefix(target) }
-        guard let first = found.first else { throw Failure(.notFound, "network \(target.excerpt) not found") }
+        guard let first = found.first else {
+            throw Failure(.notFound, "network \(target.excerpt) not found").because(.noSuchObject)
+        }
         guard found.count == 1 else { throw Failure(ambiguous: "network", target, ids: found.map(\.apiID)) }
         return first.name
     }

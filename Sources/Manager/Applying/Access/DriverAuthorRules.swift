@@ -49,7 +49,7 @@ enum DriverAuthorRules {
     /// if an earlier version still has to be retired at another server, that server gets no seeds any more.
     static func acceptDriver(of object: ProblemObject, _ tx: inout Transaction) throws(Failure) -> Outcome {
         guard var secret = SecretID(object.id).flatMap(tx.store.secret) else {
-            throw Failure(.notFound, "secret \(object.name) not found")
+            throw Failure(.notFound, "secret \(object.name) not found").because(.noSuchObject)
         }
         secret.authors = []
         if let user = tx.actor.flatMap({ tx.store.users[$0.userID] }), secret.hasChosenSettings {

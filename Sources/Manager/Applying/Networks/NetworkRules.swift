@@ -74,7 +74,7 @@ package enum NetworkRules {
         let name = command.name
         let held = tx.store.network(named: command.name)
         guard held != nil || tx.store.isNamedByServices(name) else {
-            throw Failure(.notFound, "network \(name) not found")
+            throw Failure(.notFound, "network \(name) not found").because(.noSuchObject)
         }
         guard held?.isLocal != false else { throw Failure(.conflict, "network \(name) spans the nodes already") }
         let spec = held?.spec ?? NetworkSpec { $0.name = name }

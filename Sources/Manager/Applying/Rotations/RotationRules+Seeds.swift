@@ -18,7 +18,8 @@ extension RotationRules {
                 let key = user.rotationSpec.seeds.pairs.first { $0.value == name }?.key ?? ""
                 throw Failure(
                     .notFound, "the secret for seed \(key) was not found",
-                    why: "a seed is given by the name of a secret, never by its value", try: "conclave secret ls")
+                    why: "a seed is given by the name of a secret, never by its value", try: "conclave secret ls"
+                ).because(.noSuchObject)
             }
             let mayHaveKeys = user.authority != nil && !user.isTokenIssuer
             if !mayHaveKeys || seed.isOfNotifications { try seed.checkCanBeGiven() }
@@ -45,7 +46,8 @@ extension RotationRules {
         guard !names.isEmpty else { return }
         throw Failure(
             .conflict, "secret '\(secret.name)' is in use as a seed of: \(Names.list(names))",
-            try: "remove those secrets first, or give them another --seed")
+            try: "remove those secrets first, or give them another --seed"
+        ).because(.inUse)
     }
 
     /// Reacts to a new completed version of `source`, if it is a seed. Failed runs are retried. Credentials that were

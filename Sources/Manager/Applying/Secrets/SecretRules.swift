@@ -304,7 +304,7 @@ extension SecretRules {
     }
 
     static func notFound<Kind>(_ kind: String, _ id: ID<Kind>) -> Failure {
-        Failure(.notFound, "\(kind) \(id) not found")
+        Failure(.notFound, "\(kind) \(id) not found").because(.noSuchObject)
     }
 
     /// Refuses a change if somebody else has changed the spec since the user read it. An `expected` of 0 skips the

@@ -46,7 +46,8 @@ enum StackRules {
         else {
             throw Failure(
                 .notFound, "the deployment of stack \(command.stack) was not found",
-                why: "it has completed already, or took longer than ten minutes", try: "deploy the stack again")
+                why: "it has completed already, or took longer than ten minutes", try: "deploy the stack again"
+            ).because(.noSuchObject)
         }
         guard deployment.pieces.count == command.pieces else {
             // The pieces would only take up room that other deployments need.

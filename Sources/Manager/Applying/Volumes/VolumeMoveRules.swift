@@ -27,7 +27,8 @@ enum VolumeMoveRules {
                 try: "mount a named volume at \(kept.target), and copy the data into it")
         }
         guard !homes.isEmpty || !owners.isEmpty || !tx.store.nodes(holding: volume).isEmpty else {
-            throw Failure(.notFound, "volume \(volume.quoted) not found", try: "conclave volume ls")
+            throw Failure(.notFound, "volume \(volume.quoted) not found", try: "conclave volume ls").because(
+                .noSuchObject)
         }
         if owners.isEmpty, let user = firstService(sharing: volume, tx.store) {
             throw Failure(
