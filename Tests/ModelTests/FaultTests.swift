@@ -46,7 +46,7 @@ struct FaultTests {
         #expect(TaskStatus { $0.error = text }.fault?.reason == reason)
     }
 
-    @Test func `an earlier node's description and failures are translated`() {
+    @Test func `an earlier node's description and a task's message are translated`() {
         var description = NodeDescription {
             $0.attributes = ["engine": "/run/docker.sock", "container-unavailable": "away"]
         }
@@ -56,31 +56,21 @@ struct FaultTests {
         #expect(
             description.faults.map(\.reason) == [.portRefused, .engineFailed]
                 && description.faults[0].subject == "80/tcp")
-        #expect(Failure(.conflict, "no", why: "it is at revision 5; you read revision 4").reason == .staleRevision)
-        #expect(Failure(.denied, "this node was removed from the cluster").reason == .nodeRemoved)
         #expect(TaskStatus { $0.message = "leaving names and ports" }.reason == .leaving)
     }
 
-    @Test func `the texts that earlier releases compare stay as they are`() {
-        #expect(
-            Problem.backupOutdated.warning
-                == "the last backup can't take the workers back, since keys were rotated or a manager left after it: "
-                + "conclave backup create")
+    @Test func `the failures that the previous release sends without a reason are understood`() {
+        #expect(Failure(.notFound, "volume \"data\" not found").reason == .noSuchObject)
+        #expect(Failure(.conflict, "secret 'a' is in use as a seed of: b").reason == .inUse)
+        #expect(Failure(.notFound, "plugin \"a\" not found").because(.noSuchDriver).reason == .noSuchDriver)
+    }
+
+    @Test func `the messages that earlier stores hold stay as they are`() {
         #expect(
             [StatusReason.hostShutDown, .hostRestarted, .takenBack].map(\.message) == [
                 "the node's host was shut down", "the node's host was restarted",
                 "taken back from a node that was down",
             ])
-    }
-
-    @Test func `an earlier leader's warnings become problems, and stay warnings`() {
-        var status = ClusterStatus { ($0.role, $0.leader) = (.manager, MemberID(rawValue: 1)) }
-        status.warnings = ["the hook failed: exit code 1: hunter2", Problem.backupOutdated.warning]
-        let warnings = status.warnings
-        #expect(status.problems.map(\.knownCode) == [.unclassified, .backupOutdated])
-        #expect(status.problems[0].sentence == "the hook failed: exit code 1")
-        status.addProblems([], acceptances: [])
-        #expect(status.warnings == warnings)
     }
 
     @Test func `accepted problems give way to open ones of their code, and are no warnings`() {

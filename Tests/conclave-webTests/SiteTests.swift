@@ -62,14 +62,15 @@ struct SiteTests {
         #expect(Overview(sample: sample, tasks: tasks).json().text.contains("db v1, refused v2"))
     }
 
-    @Test(arguments: [[], [Problem.backupOutdated.warning]])
-    func `the tile of the secrets says whether their backup is outdated`(warnings: [String]) {
+    @Test(arguments: [false, true])
+    func `the tile of the secrets says whether their backup is outdated`(isOutdated: Bool) {
         var sample = ClusterSample()
         let backups = BackupRecord { $0.stored = Timestamp(rawValue: 1) }
         sample.own = ClusterStatus { $0.role = .manager }
-        sample.cluster = ClusterStatus { ($0.backups, $0.warnings) = (backups, warnings) }
+        sample.cluster = ClusterStatus { $0.backups = backups }
+        sample.cluster?.addProblems(isOutdated ? [.backupOutdated] : [], acceptances: [])
         let note = Overview(sample: sample).json()["summary"]?.array?.last?["note"]?.string
-        #expect(note?.hasSuffix(", outdated") == !warnings.isEmpty)
+        #expect(note?.hasSuffix(", outdated") == isOutdated)
     }
 
     @Test func `a job shows its completions, and is marked once the cluster lists it as failed`() {

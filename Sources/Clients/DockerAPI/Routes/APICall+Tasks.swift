@@ -26,7 +26,7 @@ extension APICall {
         let all: [ShownTask]
         do { all = try tasks(list) } catch let failure as Failure where failure.reason == .noSuchService {
             guard owners == nil else { throw Question.later }
-            throw APIError(404, "service \(EarlierTexts.missingService(in: failure)) not found")
+            throw APIError(404, "service \(failure.subject) not found")
         }
         let admitted = all.filter { shown in
             guard let task = shown.task else { return false }

@@ -1,6 +1,6 @@
 import Wire
 
-/// Translates the sentences of earlier releases, from their nodes and their stored state, into codes.
+/// Translates the sentences that stores and logs of earlier levels hold into codes.
 ///
 /// No other code reads a sentence of ours. These texts are history, and never change.
 package enum EarlierTexts {
@@ -87,35 +87,13 @@ package enum EarlierTexts {
 
     // MARK: - Failures of requests
 
+    /// Release 0.11.0 sends these two kinds without a reason.
     static func reason(of failure: Failure) -> FailureReason {
-        let message = failure.message
-        if failure.why.hasPrefix("it is at revision") { return .staleRevision }
-        if failure.why == Failure.askingPeers.why { return .askingPeers }
-        if let known = beginnings.first(where: { message.hasPrefix($0.text) }) { return known.reason }
-        return switch failure.code {
-        case .notFound where message.hasPrefix("plugin "): .noSuchDriver
-        case .notFound where message.hasSuffix("not found"): .noSuchObject
-        case .conflict where message.hasSuffix("already exists"): .nameTaken
-        case .conflict where message.hasPrefix("secret '") || message.hasPrefix("config '"): .inUse
-        case .conflict where message.hasPrefix("port "): .portTaken
-        case .conflict where failure.advice == "--force": .nodeNotDown
+        switch failure.code {
+        case .notFound where failure.message.hasSuffix("not found"): .noSuchObject
+        case .conflict where failure.message.hasPrefix("secret '"): .inUse
         default: .unspecified
         }
-    }
-
-    private static let noSuchService = "no such service: "
-
-    private static let beginnings: [(text: String, reason: FailureReason)] = [
-        (Failure.nodeRemoved.message, .nodeRemoved), ("This node is not a swarm manager. Worker", .workerAsked),
-        ("This node is not a swarm manager.", .noManager), ("This node is already part of a swarm.", .alreadyInCluster),
-        ("This node is not part of a swarm", .notInCluster), ("You are attempting to leave the swarm", .lastManager),
-        ("A valid join token", .invalidToken), ("invalid join token", .invalidToken), ("invalid name", .invalidName),
-        ("network with name", .networkNameTaken), (noSuchService, .noSuchService),
-    ]
-
-    /// The service that a failure with the reason `noSuchService` is about.
-    package static func missingService(in failure: Failure) -> String {
-        failure.subject.isEmpty ? String(failure.message.dropFirst(noSuchService.count)) : failure.subject
     }
 
     // MARK: - Previews and readers, up to 0.10.0
@@ -126,17 +104,7 @@ package enum EarlierTexts {
     static func awaitsConfinement(_ reader: ValueReader) -> Bool { reader.path.hasSuffix(ValueReader.onceConfined) }
     static func awaitsResumption(_ reader: ValueReader) -> Bool { reader.path.hasSuffix(ValueReader.onceResumed) }
 
-    // MARK: - Status
-
-    /// The problems in the status of a daemon or a leader that has no list of them.
-    static func problems(in status: ClusterStatus) -> [Problem] {
-        if status.state == Failure.nodeRemoved.message { return [.nodeRemoved(status)] }
-        let warnings = status.warnings.map { warning in
-            warning == Problem.backupOutdated.warning
-                ? .backupOutdated : Problem(.unclassified, .cluster, fault(warning))
-        }
-        return status.careful.map { Problem(.safeMode, .cluster, Fault(text: $0)) } + warnings + status.managerProblems
-    }
+    // MARK: - The status of a host that `cluster up` is about to upgrade
 
     /// Whether a node that reports no counts has a session.
     package static func hasSession(state: String) -> Bool { state.hasPrefix("active") }

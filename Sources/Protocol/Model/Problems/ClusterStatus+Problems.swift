@@ -1,11 +1,10 @@
-// A status is put together from what the asked daemon knows and what the leader adds, and either may run an earlier
-// release, which has only sentences in `warnings` and `careful`. Clients must not have to care. So `problems` gives one
-// ordered list for any status, and `addProblems` keeps the older fields filled for the clients of earlier releases.
+// A status is put together from what the asked daemon knows and what the leader adds. `warnings` and `careful` repeat its
+// problems as sentences, for Docker's API and the metrics.
 
 extension ClusterStatus {
-    /// All that is wrong, also if the status is from an earlier release.
+    /// All that is wrong. A status without a list has only the problems that its other fields show.
     package var problems: [Problem] {
-        listsProblems ? recordedProblems : Self.ordered(EarlierTexts.problems(in: self) + stateProblems)
+        listsProblems ? recordedProblems : Self.ordered(managerProblems + stateProblems)
     }
 
     package func has(_ code: ProblemCode) -> Bool { problems.contains { $0.knownCode == code } }
@@ -13,11 +12,11 @@ extension ClusterStatus {
     /// Adds problems to the list, and fills `warnings` and `careful` from it.
     package mutating func addProblems(_ new: [Problem], acceptances: [Acceptance]) {
         // Where a new problem repeats one that was only inferred, it wins: a leader lists the managers' problems with
-        // their times. A problem of the whole cluster is no repetition, since its code may stand for many sentences.
+        // their times.
         func isRepeated(_ old: Problem) -> Bool {
-            old.object != .cluster && new.contains { $0.code == old.code && $0.object == old.object }
+            new.contains { $0.code == old.code && $0.object == old.object }
         }
-        let known = listsProblems ? recordedProblems : EarlierTexts.problems(in: self).filter { !isRepeated($0) }
+        let known = listsProblems ? recordedProblems : managerProblems.filter { !isRepeated($0) }
         let marked = (known + new).map { $0.marked(by: acceptances) }
         // One cause can give a problem for each of a thousand services, which must not crowd out the other codes.
         var counts: [String: Int] = [:]
@@ -46,7 +45,7 @@ extension ClusterStatus {
 
 extension ClusterStatus {
     /// Whether a worker has a session with the leader.
-    package var hasSession: Bool { counts?.hasSession ?? EarlierTexts.hasSession(state: state) }
+    package var hasSession: Bool { counts?.hasSession == true }
 
     /// Why the daemon that was asked can't serve.
     package var stateProblems: [Problem] {
