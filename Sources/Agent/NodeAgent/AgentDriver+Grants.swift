@@ -26,7 +26,7 @@ extension AgentDriver: GrantHolderEvents {
         }
         return Failure(
             .unavailable, "node \(nodeName) has no values for this grant yet",
-            why: "the managers are busy, or not all of them are upgraded", try: "conclave status on a manager")
+            why: "the managers are busy", try: "conclave status on a manager")
     }
 
     /// Answers the volume plugin or a gate unit with the folder's path, which is empty for a release.

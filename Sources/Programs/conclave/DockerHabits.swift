@@ -46,11 +46,7 @@ enum DockerHabits {
             for kind in kinds {
                 do throws(Failure) {
                     return try json(of: kind, reference, session)
-                } catch
-                    where ([.notFound, .unimplemented].contains(error.code) || kind == .grant && error.code == .denied)
-                    && kinds.count > 1
-                {
-                    // A cluster that is being upgraded has no networks yet.
+                } catch  where (error.code == .notFound || kind == .grant && error.code == .denied) && kinds.count > 1 {
                     continue
                 }
             }

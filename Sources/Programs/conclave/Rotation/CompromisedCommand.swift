@@ -32,7 +32,7 @@ enum CompromisedCommand {
         let isDry = session.parsed.has("dry-run")
         var replacement = try ValueReplacement(because: "node \(reference) was compromised", node: reference, session)
         let node = try drainNode(reference, isDry: isDry, session)
-        if !isDry { try markVersions(heldBy: reference, session) }
+        if !isDry { _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.compromised = reference })) }
         let list = ListObjects {
             $0.filters = [
                 Filter {
@@ -51,14 +51,6 @@ enum CompromisedCommand {
         let left = replacement.left + replacement.warnOfPins(to: exposed.secrets)
         adviseNextCommands(for: node, then: replacement.nextCommand, session)
         return code != 0 ? code : left > 0 || isDry && !exposed.secrets.isEmpty ? Session.changesPending : 0
-    }
-
-    private static func markVersions(heldBy node: String, _ session: Session) throws(Failure) {
-        do throws(Failure) {
-            _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.compromised = node }))
-        } catch  where error.code == .unimplemented {
-            session.printWarning("the versions are not marked as exposed until every manager is upgraded")
-        }
     }
 
     /// Returns the node's record; `nil`: it has been removed.

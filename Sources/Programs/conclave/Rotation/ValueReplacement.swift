@@ -195,13 +195,7 @@ struct ValueReplacement {
         guard case .services(let list)? = try session.askDaemon(.listServices(ListObjects())).result else {
             throw .unexpected
         }
-        var users = list.services
-        do throws(Failure) {
-            users += try GrantCommands.listGrants(ListObjects(), session)
-        } catch {
-            // A cluster that is not upgraded yet has no grants.
-            guard error.code == .unimplemented else { throw error }
-        }
-        return users.compactMap(\.service)
+        let grants = try GrantCommands.listGrants(ListObjects(), session)
+        return (list.services + grants).compactMap(\.service)
     }
 }

@@ -131,7 +131,7 @@ enum ReaderCommands {
             "\(user) has changed these services, so check their specs: \(shortList(services, more: "conclave audit"))")
     }
 
-    /// For a cluster that is not upgraded yet, and for administrators who remove themselves.
+    /// For administrators who remove themselves.
     static func adviseRotation(of known: ReaderList, by user: String, _ session: Session) {
         let secrets = known.readers.filter { !$0.isPast || $0.isInUse }.map(\.secret)
         guard !secrets.isEmpty else { return }
