@@ -70,7 +70,7 @@ extension Completion {
             candidates = flags.sorted { $0.name < $1.name }.map { Candidate(word: "--" + $0.name, help: $0.help) }
             return candidates.append(Candidate(word: "--help", help: "Show help"))
         }
-        let flag = flags.first { $0.name == typed[..<equals].dropFirst(2) }
+        let flag = flags.first { $0.answers(to: String(typed[..<equals].dropFirst(2))) }
         addCandidates(flag?.offers ?? [], for: typed[typed.index(after: equals)...], names: names)
     }
 

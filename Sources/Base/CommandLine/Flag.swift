@@ -15,6 +15,8 @@ package struct Flag: Sendable {
     /// The long name, without dashes.
     package var name: String
     package var short: Character?
+    /// Other long names, which are understood but not shown.
+    package var aliases: [String] = []
     package var value = Value.boolean
     /// The value's name in help: `string`, `list`, `duration`, `bytes`.
     package var placeholder = ""
@@ -94,6 +96,9 @@ package struct Flag: Sendable {
 
 extension Flag {
     var takesValue: Bool { value != .boolean }
+
+    /// Whether `name`, a long name without dashes, means this option.
+    func answers(to name: String) -> Bool { self.name == name || aliases.contains(name) }
 
     /// The reason why `text` is not a valid value; `nil` if it is valid.
     func complaint(about text: String) -> String? {

@@ -138,7 +138,7 @@ struct Parser<Action> {
             wantsHelp = true
             return
         }
-        guard let flag = known.first(where: { $0.name == parts[0] }) else {
+        guard let flag = known.first(where: { $0.answers(to: parts[0]) }) else {
             if let refusal = refusal(of: parts[0], as: "--\(parts[0])") { throw refusal }
             let near = NearestName.find(parts[0], in: known.map(\.name) + ["help"])
             throw failure("unknown flag: --\(parts[0])", try: near.map { "--\($0)" } ?? "")
