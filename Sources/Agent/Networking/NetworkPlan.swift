@@ -30,15 +30,10 @@ package struct NetworkPlan: Equatable, Sendable {
         var members: [Member]
         /// Whether it may reach what is outside its networks.
         var isOutward: Bool
-        /// Whether a release before 0.9.0 has started it. It keeps the rules that it began with.
-        var isEarlier = false
-        /// Whether it is outward only for that reason.
-        var leaks = false
     }
 
     /// The inputs of a plan, other than the view and the tasks.
     package struct Circumstances: Equatable, Sendable {
-        package var earlierTasks: Set<TaskID> = []
         /// The nodes that a check of the paths has named, with this one; `nil`: there was no check of late.
         package var checked: [NetworkPeer]?
         /// By this node's clock, for the ends of holds.
@@ -51,7 +46,6 @@ package struct NetworkPlan: Equatable, Sendable {
         package var number: UInt32
         var nodeID: NodeID
         var name: String
-        var answersProbes: Bool
         var publicKey: Bytes
         var endpoint: String
         /// Its host's own addresses.
@@ -124,7 +118,7 @@ package struct NetworkPlan: Equatable, Sendable {
         isChecked = circumstances.checked != nil
         let visitors = (circumstances.checked ?? []).filter { view.rows[.peer($0.nodeID)] == nil }
         var reachable = choosePeers(view.peers + visitors, hasTunnel: own.tunnelUnavailable.isEmpty)
-        attach(ownTasks, view, earlier: circumstances.earlierTasks)
+        attach(ownTasks, view)
         expectsTasks = view.rows.values.contains { $0.task?.nodeID == node }
         reachable[node] = number
         let endpoints = Self.endpoints(view, ownTasks, node: node).filter { reachable[$0.nodeID] != nil }
@@ -150,7 +144,7 @@ package struct NetworkPlan: Equatable, Sendable {
             publishPorts(of: service, serving, reachable)
         }
         sharesPorts = !ports.isEmpty
-        findNeededPeers(endpoints)
+        findNeededPeers()
         publishHostPorts(ownTasks)
         names = zones.table(for: tasks, attached)
         let used = reached.union(ports.flatMap(\.backends).map(\.address))
@@ -181,7 +175,7 @@ extension NetworkPlan {
             let endpoint = peer.endpoint.utf8.allSatisfy { "0123456789abcdefABCDEF.:[]".utf8.contains($0) }
             peers.append(
                 Peer(
-                    number: peer.number, nodeID: peer.nodeID, name: peer.name, answersProbes: peer.answersProbes,
+                    number: peer.number, nodeID: peer.nodeID, name: peer.name,
                     publicKey: peer.publicKey, endpoint: endpoint ? peer.endpoint : ""))
             peers[peers.count - 1].hosts = Set(peer.addresses.compactMap { IPv4Address($0) }).sorted()
             numbers[peer.nodeID] = peer.number
@@ -189,7 +183,7 @@ extension NetworkPlan {
         return numbers
     }
 
-    private mutating func attach(_ ownTasks: [NetworkedTask], _ view: NetworkView, earlier: Set<TaskID>) {
+    private mutating func attach(_ ownTasks: [NetworkedTask], _ view: NetworkView) {
         for task in ownTasks.sorted(by: { $0.id < $1.id }) {
             var own = OwnTask(task: task, members: [], isOutward: task.hasOpenLocalNetwork)
             for (offset, joined) in task.networks.enumerated() {
@@ -203,11 +197,6 @@ extension NetworkPlan {
                 // The network for its ports opens no way out of a task's internal local networks.
                 let isOpen = attached[index].isIngress ? !task.hasLocalNetwork : !attached[index].isInternal
                 if isOpen { own.isOutward = true }
-            }
-            own.isEarlier = earlier.contains(task.id)
-            if own.isEarlier, task.hasLocalNetwork, !own.isOutward {
-                own.isOutward = true
-                own.leaks = true
             }
             tasks.append(own)
         }
@@ -251,16 +240,14 @@ extension NetworkPlan {
         }
     }
 
-    /// The nodes that this one shares a network or a port with. An earlier release has no tunnel before a task of it is
-    /// prepared, so only its ready tasks count.
-    private mutating func findNeededPeers(_ endpoints: [TaskEndpoint]) {
-        let ready = Set(endpoints.filter { $0.state == .ready }.map(\.nodeID))
+    /// The nodes that this one shares a network or a port with.
+    private mutating func findNeededPeers() {
         let backends = ports.flatMap(\.backends)
         let serving = Set(backends.compactMap(\.node))
         let servesAll = backends.contains { $0.node == nil }
         for (index, peer) in peers.enumerated() where !peer.endpoint.isEmpty {
             let isUsed = !peer.addresses.isEmpty || serving.contains(peer.number)
-            peers[index].isNeeded = peer.answersProbes ? isUsed || servesAll : isUsed && ready.contains(peer.nodeID)
+            peers[index].isNeeded = isUsed || servesAll
         }
     }
 

@@ -44,14 +44,13 @@ package struct Flag: Sendable {
     /// An option with a text value; if it is given twice, the last one wins.
     package static func text(
         _ name: String, _ short: Character? = nil, _ placeholder: String = "string", _ help: String,
-        defaultValue: String = "", variable: String = "", aliases: [String] = []
+        defaultValue: String = "", variable: String = ""
     ) -> Flag {
         var flag = Flag(name, short, help)
         flag.value = .text
         flag.placeholder = placeholder
         flag.defaultValue = defaultValue
         flag.variable = variable
-        flag.aliases = aliases
         if placeholder == "path" { flag.offers = [.files] }
         return flag
     }
