@@ -91,8 +91,8 @@ import Wire
         try team.must(.service(Team.spec { $0.task?.program?.mounts = [Mount(.bind, "/srv/x")] }))
         #expect(try paths(to: "shop_key")["ann"] == "deploy on shop, once the stack is confined")
         let rows = try team.readers(of: "shop_key")
-        #expect(rows.filter(\.value.recordedAwaitsConfinement).map(\.key) == ["ann"])
-        #expect(rows.filter(\.value.recordedIsByLogs).map(\.key) == ["lou"])
+        #expect(rows.filter(\.value.awaitsConfinement).map(\.key) == ["ann"])
+        #expect(rows.filter(\.value.isByLogs).map(\.key) == ["lou"])
     }
 
     // MARK: - Random permits and requests

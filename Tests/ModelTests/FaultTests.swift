@@ -16,16 +16,6 @@ struct FaultTests {
         #expect(TaskTrouble { $0.task = "web.1" }.taskAndNode == "web.1")
     }
 
-    @Test func `previews and readers are understood by their fields, or by the words of an earlier release`() {
-        #expect(PlannedObject { $0.recordedKeepsValue = true }.keepsValue)
-        #expect(PlannedObject { $0.action = "change settings" }.keepsValue)
-        #expect(!PlannedObject { $0.action = "v1 → v2" }.keepsValue)
-        let suspended = ValueReader { $0.path = "logs of shop_web, once the user is resumed" }
-        #expect(suspended.isByLogs && suspended.awaitsResumption && !suspended.awaitsConfinement)
-        let deployer = ValueReader { $0.recordedAwaitsConfinement = true }
-        #expect(deployer.awaitsConfinement && !deployer.isByLogs && !deployer.awaitsResumption)
-    }
-
     @Test func `below level 11 the store keeps a command's text as it is, and no fault`() {
         var (progress, rollout) = (RolloutProgress(), Rollout())
         progress.fault = Fault(text: String(repeating: "x", count: 900), output: "out")

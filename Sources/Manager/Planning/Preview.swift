@@ -217,7 +217,7 @@ package struct Preview {
                 $0.name = name
                 $0.action = action
                 $0.after = Array(awaited.prefix(16))
-                $0.recordedKeepsValue = keepsValue
+                $0.keepsValue = keepsValue
             })
     }
 

@@ -134,7 +134,7 @@ package struct Readers {
     )? {
         let ways = ways(to: secret)
         guard let row = reader(former, of: secret, ways), row.isInUse,
-            Self.reach(of: reader(present, of: secret, ways)) < (row.recordedIsByLogs ? 1 : 2),
+            Self.reach(of: reader(present, of: secret, ways)) < (row.isByLogs ? 1 : 2),
             let until = bestWay(of: former, ways)?.until
         else { return nil }
         let lastKnown = Self.versions(of: secret, createdBy: until).last
@@ -176,7 +176,7 @@ package struct Readers {
     /// Ranks present access: 2 for the value itself, 1 for logs only, and 0 for none.
     private static func reach(of row: ValueReader?) -> Int {
         guard let row, !row.isPast else { return 0 }
-        return row.recordedIsByLogs ? 1 : 2
+        return row.isByLogs ? 1 : 2
     }
 
     private static func list(_ rows: [ValueReader]) -> ReaderList {
@@ -329,13 +329,13 @@ package struct Readers {
             $0.kind = "user"
             $0.name = user.name
             $0.path = best.words
-            $0.recordedIsByLogs = best.isByLogs
+            $0.isByLogs = best.isByLogs
         }
         guard best.until != .zero else {
-            row.recordedAwaitsResumption = user.isSuspended
-            row.recordedAwaitsConfinement = !user.isSuspended && !isConfined(best.stack)
-            if row.recordedAwaitsResumption { row.path += ValueReader.onceResumed }
-            if row.recordedAwaitsConfinement { row.path += ValueReader.onceConfined }
+            row.awaitsResumption = user.isSuspended
+            row.awaitsConfinement = !user.isSuspended && !isConfined(best.stack)
+            if row.awaitsResumption { row.path += ValueReader.onceResumed }
+            if row.awaitsConfinement { row.path += ValueReader.onceConfined }
             return row
         }
         if user.removed != .zero { row.path = "removed; had " + row.path }

@@ -109,11 +109,11 @@ public struct ValueReader: Message {
     /// Whether one of those versions is still in use.
     public var isInUse = false
     /// The way leads only to logs, which show a value if a program prints it.
-    public var recordedIsByLogs = false
+    public var isByLogs = false
     /// The way opens once the stack is confined, without a new permit.
-    public var recordedAwaitsConfinement = false
+    public var awaitsConfinement = false
     /// The way opens once the user is resumed, without a new permit.
-    public var recordedAwaitsResumption = false
+    public var awaitsResumption = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -127,9 +127,9 @@ public struct ValueReader: Message {
         try coder.bool(5, "is_past", &isPast)
         try coder.string(6, "versions", &versions)
         try coder.bool(7, "is_in_use", &isInUse)
-        try coder.bool(8, "is_by_logs", &recordedIsByLogs)
-        try coder.bool(9, "awaits_confinement", &recordedAwaitsConfinement)
-        try coder.bool(10, "awaits_resumption", &recordedAwaitsResumption)
+        try coder.bool(8, "is_by_logs", &isByLogs)
+        try coder.bool(9, "awaits_confinement", &awaitsConfinement)
+        try coder.bool(10, "awaits_resumption", &awaitsResumption)
         try coder.unknown(&unknown)
     }
 }
@@ -157,14 +157,9 @@ public struct ReaderList: Message {
 }
 
 extension ValueReader {
-    /// The suffixes of a `path` that gives no access yet, but will without a new permit. Earlier clients compare them.
+    /// The suffixes of a `path` that gives no access yet, but will without a new permit.
     package static let onceConfined = ", once the stack is confined"
     package static let onceResumed = ", once the user is resumed"
-
-    // These also hold for a row from an earlier release.
-    package var isByLogs: Bool { recordedIsByLogs || EarlierTexts.isByLogs(self) }
-    package var awaitsConfinement: Bool { recordedAwaitsConfinement || EarlierTexts.awaitsConfinement(self) }
-    package var awaitsResumption: Bool { recordedAwaitsResumption || EarlierTexts.awaitsResumption(self) }
 }
 
 /// Something that a user could know or change by a removed permit, and that is neither replaced nor accepted.

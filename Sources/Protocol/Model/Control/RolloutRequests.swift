@@ -99,7 +99,7 @@ public struct PlannedObject: Message {
     /// What a deploy waits for before it reaches the object, such as `shop_db is healthy`.
     public var after: [String] = []
     /// A secret or config gets other settings, but no new version.
-    public var recordedKeepsValue = false
+    public var keepsValue = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -110,14 +110,9 @@ public struct PlannedObject: Message {
         try coder.string(2, "name", &name)
         try coder.string(3, "action", &action)
         try coder.strings(4, "after", &after)
-        try coder.bool(5, "keeps_value", &recordedKeepsValue)
+        try coder.bool(5, "keeps_value", &keepsValue)
         try coder.unknown(&unknown)
     }
-}
-
-extension PlannedObject {
-    /// Whether only the settings would change, also in the preview of an earlier release.
-    package var keepsValue: Bool { recordedKeepsValue || EarlierTexts.keepsValue(self) }
 }
 
 /// What a change would do to one task. `PlannedTask` in `proto/control.proto`.

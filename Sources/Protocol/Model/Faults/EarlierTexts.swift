@@ -96,14 +96,6 @@ package enum EarlierTexts {
         }
     }
 
-    // MARK: - Previews and readers, up to 0.10.0
-
-    static func keepsValue(_ object: PlannedObject) -> Bool { object.action == "change settings" }
-
-    static func isByLogs(_ reader: ValueReader) -> Bool { reader.path.hasPrefix("logs") }
-    static func awaitsConfinement(_ reader: ValueReader) -> Bool { reader.path.hasSuffix(ValueReader.onceConfined) }
-    static func awaitsResumption(_ reader: ValueReader) -> Bool { reader.path.hasSuffix(ValueReader.onceResumed) }
-
     // MARK: - The status of a host that `cluster up` is about to upgrade
 
     /// Whether a node that reports no counts has a session.

@@ -66,7 +66,7 @@ public struct FailureReason: WireEnum {
 }
 
 extension Failure {
-    /// The exact cause, also of a failure that an earlier release has sent.
+    /// The exact cause, also of a failure that the previous release has sent without one.
     package var reason: FailureReason {
         recordedReason == .unspecified ? EarlierTexts.reason(of: self) : recordedReason
     }
