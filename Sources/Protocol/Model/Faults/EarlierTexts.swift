@@ -52,9 +52,6 @@ package enum EarlierTexts {
         uniqueKeysWithValues: [StatusReason.leaving, .hostShutDown, .hostRestarted, .takenBack].map { ($0.message, $0) }
     )
 
-    /// Nodes before level 12 give this fault no reason.
-    package static func isOutOfMemory(_ fault: Fault) -> Bool { fault.text == Fault.outOfMemory.text }
-
     // MARK: - Nodes
 
     /// The message of a node's status that stands for a state of its own; stored state has it.
