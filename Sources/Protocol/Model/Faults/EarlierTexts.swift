@@ -54,13 +54,6 @@ package enum EarlierTexts {
 
     // MARK: - Nodes
 
-    /// The message of a node's status that stands for a state of its own; stored state has it.
-    package static let unheardMessage = "not heard since the cluster was restored or recovered"
-
-    package static func isUnheard(_ status: NodeStatus) -> Bool {
-        status.state == .unspecified && status.message == unheardMessage
-    }
-
     static func faults(of description: NodeDescription) -> [Fault] {
         var faults = (description.network?.problems ?? []).map(networkFault)
         if let why = description.attributes["container-unavailable"],
