@@ -92,4 +92,8 @@ import Wire
         ]
         #expect(try operations { $0.actsOnDaemon } == expected)
     }
+
+    @Test func `the previous release can carry out every request`() throws {
+        #expect(try operations { $0.operation?.level ?? 0 > FeatureLevel.previous }.isEmpty)
+    }
 }

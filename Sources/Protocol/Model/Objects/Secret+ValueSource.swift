@@ -68,10 +68,4 @@ extension SecretSpec {
 extension PutSecret {
     /// Whether the request leaves the value to a driver.
     package var awaitsDriver: Bool { spec?.driver != nil && value == nil && change?.recipe.isEmpty != false }
-
-    var concernsRotation: Bool { spec?.driver != nil || spec?.rotation != nil || change?.rotate == true }
-}
-
-extension ReplaceSecret {
-    var concernsRotation: Bool { driver != nil || rotation != nil || change?.rotate == true }
 }
