@@ -227,7 +227,8 @@ let targets: [Target] = [
     program(
         "Sources/Programs/conclave", "Admission", "Audit", "Bytes", "Causes", "Client", "CommandLine", "Compose",
         "Cryptography", "DockerJSON", "DriverContract", "HTTP", "HostAccess", "HostChecks", "Identity", "Linux",
-        "Model", "Platform", "Provisioning", "Queries", "Registries", "Sealing", "SecretFiles", "SharedRules", "Storage",
+        "Model", "Platform", "Provisioning", "Queries", "Registries", "Sealing", "SecretFiles", "SharedRules",
+        "Storage",
         "Store", "SwarmMove", "TaskHelper", "Text", "WebTokens", "Wire"),
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "ContainerRunning", "Cryptography", "GatewayRunning",

@@ -55,7 +55,9 @@ struct OutdatedPeerTests {
         let payload = ResponderPayload { $0.parameters = LinkParameters { $0.level = level } }
         while case let bytes = socket.receive(), !bytes.isEmpty {
             var question = try handshake.receiveHandshakeBytes(Bytes(bytes))
-            if case .key? = question { question = try handshake.provideKey(key, payload: payload, generator: &generator) }
+            if case .key? = question {
+                question = try handshake.provideKey(key, payload: payload, generator: &generator)
+            }
             if case .opening? = question { _ = try handshake.admitOpening() }
             socket.send(handshake.takeOutput().flatMap { $0.array })
         }

@@ -128,7 +128,8 @@ struct ReleasesTests {
         try cluster.must("m1", "audit", "verify")
         try cluster.must("m1", arguments: ["backup", "rehearse"] + frozen.backup)
         // The times of a rotation are kept since level 12, and the report must not guess earlier ones.
-        let times = try cluster.conclave("m1", "secret", "report", "--format", "{{.Name}} {{.Verified}} {{.Opened}} {{.Retired}}")
+        let times = try cluster.conclave(
+            "m1", "secret", "report", "--format", "{{.Name}} {{.Verified}} {{.Opened}} {{.Retired}}")
         #expect(times.lines.contains("db unknown unknown unknown") == (state.level < 12), "\(times.all)")
     }
 }

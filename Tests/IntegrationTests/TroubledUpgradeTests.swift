@@ -82,7 +82,8 @@ struct TroubledUpgradeTests {
     }
 
     @Test(arguments: [FrozenState.small[0], FrozenState.rich[0]])
-    func `the last manager of an older release's cluster is recovered, and runs its service`(state: FrozenState) throws {
+    func `the last manager of an older release's cluster is recovered, and runs its service`(state: FrozenState) throws
+    {
         let frozen = try FrozenCluster(state)
         defer { frozen.tearDown() }
         let cluster = frozen.cluster

@@ -382,7 +382,9 @@ struct LevelTests {
         #expect(manager.store.level == FeatureLevel.own && !isRaised())
     }
 
-    @Test func `a node of the version before joins an upgraded cluster only as a worker, and an older one not at all`() throws {
+    @Test func `a node of the version before joins an upgraded cluster only as a worker, and an older one not at all`()
+        throws
+    {
         let bench = try EnrolmentBench()
         func failure(_ role: Role, level: UInt32 = FeatureLevel.previous) throws -> Failure? {
             bench.finish(bench.arrive(try bench.joiner(role)) { $0.level = level }).failure

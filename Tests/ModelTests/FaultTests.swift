@@ -19,9 +19,9 @@ struct FaultTests {
     @Test func `below level 11 the store keeps a command's text as it is, and no fault`() {
         var (progress, rollout) = (RolloutProgress(), Rollout())
         progress.fault = Fault(text: String(repeating: "x", count: 900), output: "out")
-        rollout.storeFault(of: progress, level: 10)
+        rollout.storeFault(of: progress, earlier: EarlierRules(level: 10))
         #expect(rollout.message == progress.message && rollout.recordedFault == nil)
-        rollout.storeFault(of: progress, level: 11)
+        rollout.storeFault(of: progress, earlier: EarlierRules(level: 11))
         #expect(rollout.message == progress.message && rollout.recordedFault?.output == "out")
     }
 

@@ -31,6 +31,17 @@ struct LaunchPlanTests {
         #expect(launch.hostname == task.id.short)
     }
 
+    @Test mutating func `a service that was made like a new one keeps only its view of the engine's swarm`() throws {
+        let user = UserTable.User(uid: 0, gid: 0)
+        let earlier = try plan.launch(of: task, as: user, folders: nil)
+        #expect(earlier.keepsSwarm && !earlier.usesEngineLogs)
+        task.firstLevel = 14
+        #expect(try !plan.launch(of: task, as: user, folders: nil).keepsSwarm)
+        task.seesEngineSwarm = true
+        let migrated = try plan.launch(of: task, as: user, folders: nil)
+        #expect(migrated.keepsSwarm && migrated.usesEngineLogs)
+    }
+
     @Test mutating func `a running task is warned of an account with its ID, and of a group that is not allowed`() {
         #expect(plan.warnings(about: task, runningAs: 1_900_000_003, in: LinuxFiles()).isEmpty)
         #expect(plan.warnings(about: task, runningAs: 1, in: LinuxFiles()).first?.contains("/etc/passwd") == true)

@@ -121,7 +121,10 @@ struct ExitHistoryTests {
         }
     }
 
-    @Test func `a service of an earlier level is a problem only from level 14 on, but its tasks show enough for advice`() throws {
+    @Test
+    func `a service of an earlier level is a problem only from level 14 on, but its tasks show enough for advice`()
+        throws
+    {
         var scene = Scene(level: 12)
         scene.world.run(.raiseLevel(RaiseLevel { $0.level = 13 }))
         try scene.end(times: 6)

@@ -46,8 +46,11 @@ struct RefusedNodeTests {
         var (world, task) = try cutOff(data.spec)
         let node = "n\(task.nodeID.high)"
         #expect(!isReplaced(task, in: world))
-        #expect(world.waitingReason.contains("upgrade conclaved there, or if that host is gone: conclave node lost \(node)"))
-        #expect(world.problems(.nodeDown).map(\.sentence) == ["node \(node) is refused until its conclaved is upgraded"])
+        #expect(
+            world.waitingReason.contains("upgrade conclaved there, or if that host is gone: conclave node lost \(node)")
+        )
+        #expect(
+            world.problems(.nodeDown).map(\.sentence) == ["node \(node) is refused until its conclaved is upgraded"])
 
         var observation = NodeObservation { $0.id = task.nodeID }
         observation.status = NodeStatus { ($0.state, $0.since) = (.ready, world.now) }

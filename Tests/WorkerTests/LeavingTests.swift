@@ -65,7 +65,8 @@ import Wire
         var task = bench.task(1, secrets: 0)
         task.spec?.container = ContainerSpec { $0.registry = SecretReference { $0.secretID = bench.secret } }
         bench.run(task)
-        let next = NextImage { ($0.taskID, $0.revision, $0.usesLogin) = (task.id, Index(9), true) }
+        var next = NextImage { ($0.taskID, $0.revision, $0.successor) = (task.id, Index(9), task) }
+        next.login = SourceVersion(.secret(bench.secret), 1)
         let changes = [bench.value(task), AssignmentChange { $0.thing = .nextImage(next) }]
         #expect(!bench.step(bench.assignment(2, .incremental, changes)).names.contains("prove"))
         let effects = bench.step(.opened(task.id, bench.secret, version: 1, Bench.secretBox()))

@@ -10,7 +10,7 @@ import Wire
     /// The spec that a cluster at `level` stores, for a service that had `app:1` with the digest `pin` and lookup 4.
     private func deployed(
         _ mode: ImageResolution.Mode?, _ image: String, _ outcome: TagLookup.Outcome, pin: String = "old",
-        level: UInt32 = FeatureLevel.returns
+        level: UInt32 = FeatureLevel.own
     ) throws -> ContainerSpec? {
         var task = TaskSpec()
         task.container = ContainerSpec { ($0.image, $0.lookup) = ("app:1", 4) }
@@ -21,7 +21,7 @@ import Wire
         var container = ContainerSpec { $0.image = image }
         try resolution.applyMode(to: &container, held: held)
         task.container = container
-        task.keepOneOffRequests(of: held.spec?.task, level: level)
+        task.keepOneOffRequests(of: held.spec?.task, earlier: EarlierRules(level: level))
         return task.container
     }
 
@@ -45,7 +45,7 @@ import Wire
         #expect(try deployed(.always, "app:1", .digest("old"))?.lookup == 4)
         #expect(try deployed(.always, "app:1", .refused(.rateLimit))?.lookup == 4)
         #expect(try deployed(.always, "app:1", .unknown(""), pin: "")?.lookup == 4)
-        #expect(try deployed(.always, "app:1", .digest("new"), level: FeatureLevel.networks)?.lookup == 4)
+        #expect(try deployed(.always, "app:1", .digest("new"), level: 7)?.lookup == 4)
         let kept = ContainerSpec { ($0.image, $0.lookup) = ("app:1", 4) }
         for mode in [nil, .changed, .never] as [ImageResolution.Mode?] {
             #expect(try deployed(mode, "app:1", .digest("new")) == kept)
@@ -70,7 +70,7 @@ import Wire
                 var container = ContainerSpec { $0.image = "app:1" }
                 try resolution.applyMode(to: &container, held: held)
                 var task = TaskSpec { $0.container = container }
-                task.keepOneOffRequests(of: held.spec?.task, level: FeatureLevel.returns)
+                task.keepOneOffRequests(of: held.spec?.task, earlier: .none)
                 #expect(task == held.spec?.task)
                 let isWarned = resolution.warnings.contains { $0.hasPrefix("service web keeps its digest") }
                 #expect(isWarned == (mode == .always))

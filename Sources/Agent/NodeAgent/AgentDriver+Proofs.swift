@@ -42,20 +42,20 @@ extension AgentDriver {
     }
 
     private func proofLaunch(_ question: NextImage) -> TaskLaunch {
-        let successor = question.successor
+        let successor = question.successor ?? StoredTask()
         var launch = TaskLaunch()
         // An ID of its own, so that the end of the proof takes no network from the running task.
         launch.task = TaskID(high: ~question.taskID.high, low: question.taskID.low ^ question.revision.rawValue)
-        launch.service = successor?.serviceID ?? driven[question.taskID]?.launch?.service ?? .none
-        launch.spec = successor?.spec ?? TaskSpec { $0.container = ContainerSpec() }
+        launch.service = successor.serviceID
+        launch.spec = successor.spec ?? TaskSpec()
         launch.spec.container?.image = question.image
         launch.spec.container?.lookup = question.lookup
         launch.spec.container?.registry = question.login.map { login in SecretReference { $0.secretID = login.secretID }
         }
-        launch.networks = successor?.networks ?? []
-        launch.earlierImage = successor?.earlierImage
-        launch.mayPassOn = successor?.mayPassOn == true
-        launch.bindGuard = successor?.bindGuard
+        launch.networks = successor.networks
+        launch.earlierImage = successor.earlierImage
+        launch.mayPassOn = successor.mayPassOn
+        launch.bindGuard = successor.bindGuard
         launch.maskedPaths = plan.maskedPaths
         launch.predecessorImage = runningStatus(of: question.taskID)?.imageDigest ?? ""
         return launch

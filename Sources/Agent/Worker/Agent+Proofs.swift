@@ -19,12 +19,8 @@ extension Agent {
 
     mutating func beginProofs(_ effects: inout [Effect]) {
         for (question, login) in exchange(&proofs, with: []) {
-            let held = tasks[question.taskID]
-            // A leader of an earlier release names only the image.
-            guard question.successor != nil || held?.task.spec?.container != nil, held?.mayHoldValues != false else {
-                continue
-            }
-            effects.append(.prove(question, credentials: question.usesLogin ? held?.registryLogin : login))
+            guard tasks[question.taskID]?.mayHoldValues != false else { continue }
+            effects.append(.prove(question, credentials: login))
         }
     }
 

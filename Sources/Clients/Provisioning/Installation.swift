@@ -17,7 +17,7 @@ package struct Installation: Equatable, Sendable {
     /// For a manager, the highest level that its store has reached; `nil`: the directory holds no node.
     var stateLevel: Int64?
     var stateBytes: Int64
-    /// The room for a copy beside the state directory.
+    /// The room for a copy of the state directory.
     var freeBytes: Int64
     /// The complete copies of the state directory.
     var copies: [String]
@@ -39,6 +39,9 @@ package struct Installation: Equatable, Sendable {
 
     /// Sets `$state` to the state directory, and defines `settings OPTION VARIABLE`. That prints `FILE:LINE:VALUE` for
     /// each place that sets an option, the one that counts last. `conclaved config show` would miss the unit's options.
+    ///
+    /// The names of copies begin with `$copies`. They lie beside the state directory, or inside if that is a file system of
+    /// its own: it may be the only one that is encrypted.
     static let settingsScript = #"""
         unit_files=$(systemctl show --property FragmentPath,DropInPaths,EnvironmentFiles --value conclaved 2>/dev/null | sed 's/ (ignore_errors.*//')
         in_unit() {
@@ -59,6 +62,7 @@ package struct Installation: Equatable, Sendable {
         }
         state=$(settings state-dir STATE_DIR | last_value)
         state=$(readlink -m "${state:-/var/lib/conclave}")
+        if mountpoint -q "$state"; then copies=$state/; else copies=$state.; fi
 
         """#
 
@@ -68,11 +72,11 @@ package struct Installation: Equatable, Sendable {
             say holds "$(settings hold-level HOLD_LEVEL | sort -u | sed 's/$/,/')"
             say directory "$state"
             say identity "$(od -An -tu1 -N2 "$state/identity" 2>/dev/null)"
-            bytes() { du --total --summarize --one-file-system --block-size=1 "$@" 2>/dev/null | tail -n 1 | cut -f 1; }
+            bytes() { du --total --summarize --one-file-system --exclude="$state/copy-of-*" --block-size=1 "$@" 2>/dev/null | tail -n 1 | cut -f 1; }
             say state-bytes "$(bytes "$state" "$state/log/." "$state/snapshots/.")"
-            say partial-bytes "$(bytes "$state.partial-copy")"
-            say room "$(df --block-size=1 --output=avail "${state%/*}/" 2>/dev/null | tail -n 1 | tr -d ' ')"
-            say copies "$(ls -dv "$state".copy-of-* 2>/dev/null | sed 's/$/,/')"
+            say partial-bytes "$(bytes "${copies}partial-copy")"
+            say room "$(df --block-size=1 --output=avail "${copies%/*}/" 2>/dev/null | tail -n 1 | tr -d ' ')"
+            say copies "$(ls -dv "$copies"copy-of-* 2>/dev/null | sed 's/$/,/')"
             say process "$(systemctl show --property MainPID --value conclaved 2>/dev/null)"
             say marks "$(ls \#(workFolder) 2>/dev/null)"
             say staged "$(cat \#(workFolder)/staged 2>/dev/null)"

@@ -25,7 +25,7 @@ package enum PauseScripts {
             systemctl daemon-reload && touch paused && sync . \#(dropIn) && systemctl stop conclaved
             """#
 
-    /// Copies the state directory to a new name beside it, which tells the version that was installed. The copy gets that
+    /// Copies the state directory to a new name, which tells the version that was installed. The copy gets that
     /// name only when it is complete and on disk. It leaves out other file systems, on which tasks may have their secrets,
     /// except those of the log.
     package static let copy =
@@ -34,16 +34,18 @@ package enum PauseScripts {
             exec 8<"$state/LOCK" && flock --nonblock 8 || { echo "a daemon still uses $state" >&2; exit 1; }
             version=$(dpkg-query --show --showformat '${Version}' conclave 2>/dev/null)
             [ ! -e /usr/local/bin/conclaved ] || version=0.1.0
-            name=$state.copy-of-${version:-unknown} partial=$state.partial-copy
+            name=${copies}copy-of-${version:-unknown} partial=${copies}partial-copy
             copy=$name number=1
             while [ -e "$copy" ]; do number=$((number + 1)) && copy=$name.$number; done
             trap 'rm -rf "$partial"' EXIT
-            rm -rf "$partial" && mkdir -m 700 "$partial" && cp -a --one-file-system "$state/." "$partial" || exit
+            rm -rf "$partial" && mkdir -m 700 "$partial" || exit
+            find "$state" -mindepth 1 -maxdepth 1 ! -name 'copy-of-*' ! -name partial-copy ! -exec mountpoint -q {} ';' \
+                -exec cp -a --one-file-system -t "$partial" {} + || exit
             for part in log snapshots; do
                 [ -L "$state/$part" ] || mountpoint -q "$state/$part" || continue
                 rm -rf "${partial:?}/$part" && cp -a "$state/$part/." "$partial/$part" || exit
             done
-            sync --file-system "$partial" && mv -T "$partial" "$copy" && sync "${state%/*}/" && echo "$copy" >copied
+            sync --file-system "$partial" && mv -T "$partial" "$copy" && sync "${copies%/*}/" && echo "$copy" >copied
             """#
 
     /// Ends the pause, and starts the daemon. The units of 0.1.0 don't wait until it answers.

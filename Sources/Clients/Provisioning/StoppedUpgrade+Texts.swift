@@ -58,7 +58,7 @@ extension StoppedUpgrade {
             These copies of the state directories hold the cluster's keys. Delete them once the upgrade has proved good:
 
             \(lines.joined())
-            To go back, and lose all changes since: stop conclaved on every host, replace the contents of each state \
+            To go back, and lose all changes since: stop conclaved on every host, replace the files of each state \
             directory with those of its latest copy of the earlier version, and only then install that version.\(earliest)
 
             """

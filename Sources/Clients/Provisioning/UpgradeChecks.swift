@@ -40,7 +40,7 @@ struct UpgradeChecks {
         return .refuse(
             "\(survey.version) would refuse these nodes, which are below feature level \(Release.previousLevel) and "
                 + "not in the hosts file: \(old.map(\.name).joined(separator: ", ").printable)",
-            advice: "add them to the file, since the tasks of a refused node start a second time elsewhere; remove "
+            advice: "add them to the file, since a refused node counts as down, and gets no new values; remove "
                 + "one that is lost for good with conclave node rm --force")
     }
 
@@ -86,8 +86,8 @@ struct UpgradeChecks {
         let needed = files.stateBytes + spareBytes
         guard !files.isCopied, files.freeBytes < needed else { return nil }
         return .refuse(
-            "\(host.name) has no room for a copy of \(files.directory): \(Quantities.bytes(needed)) must be free beside "
-                + "it, and \(Quantities.bytes(files.freeBytes)) are",
+            "\(host.name) has no room for a copy of \(files.directory): \(Quantities.bytes(needed)) must be free on "
+                + "its file system, and \(Quantities.bytes(files.freeBytes)) are",
             advice: "make room there, and run the command again")
     }
 }

@@ -21,7 +21,7 @@ package struct VolumeKeeping: Equatable, Sendable {
     package var handsOnAll = false
     /// The task's own places, as they were just before its start.
     package var places: [PlaceFacts] = []
-    /// `nil`: the cluster is below level 13, so no volume is known to be kept, or to be disposable.
+    /// `nil`: the task was adopted, and no leader has sent its rules yet. Then no volume is known to be kept, or to be disposable.
     package var rules: VolumeRules?
     package init() {}
 }

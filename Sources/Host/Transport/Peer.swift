@@ -286,7 +286,9 @@ extension Peer {
 
     /// A task's gateway keeps its version for as long as the task runs, so only the control socket refuses old clients.
     private func checkClient(welcome: Bytes) {
-        guard socket == .control, let refusal = (try? Welcome.decode(welcome))?.parameters?.refusalOfClient else { return }
+        guard socket == .control, let refusal = (try? Welcome.decode(welcome))?.parameters?.refusalOfClient else {
+            return
+        }
         closeChannel(refusal)
     }
 

@@ -33,7 +33,7 @@ package struct TaskPlaces {
         guard store.wasRecreated, let service = serviceWithMounts(of: task), service.waitsForData else { return false }
         return store.dataPlaces.data(of: task, service).ownPlaces.contains { place in
             task.meta?.revision ?? .zero < store.volumeHomes[CompositeKey(place, service.name)]?.doubtedAt
-                    ?? .zero
+                ?? .zero
         }
     }
 

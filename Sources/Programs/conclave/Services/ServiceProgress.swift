@@ -232,7 +232,7 @@ struct ServiceProgress {
 
     private static func awaitsPull(_ task: StoredTask?, _ service: Service) -> Bool {
         guard let task, task.state == .running, service.updateStatus?.state == .updating else { return false }
-        return service.nextImage(for: task).map { $0.revision > task.status?.nextRevision ?? .zero } == true
+        return service.awaitsNextImage(task)
     }
 
     private static func hasConverged(_ task: StoredTask?, _ service: Service) -> Bool {

@@ -64,7 +64,7 @@ struct RemadeFolders {
         guard let first = found.first else { return }
         var deployed = service
         deployed.spec = spec
-        let data = found.filter { $0.mount.place.map { deployed.volumePolicy(for: $0) != .move } == true }
+        let data = found.filter { $0.mount.place != nil && deployed.waitsForData }
         if let mount = data.first?.mount {
             let nodes = Set(data.filter { $0.mount.target == mount.target }.map(\.node)).sorted()
             return session.printWarning(warning(about: mount, on: nodes, of: deployed))
@@ -80,7 +80,7 @@ struct RemadeFolders {
         // A file needs no `volume move`. Editors replace files all the time, so the cluster does not track which one a
         // task had, and the next task simply gets the new file.
         let isFile = (try? NodeCommands.allNodes(session))?.contains { $0.facts(of: place)?.isFile == true } == true
-        let needsMove = service.hasOneReplica && service.volumePolicy(for: place) == .wait && !isFile
+        let needsMove = service.hasOneReplica && !isFile
         let command =
             needsMove
             ? "conclave volume move \(isDryRun ? "PATH" : place.printable.shellWord) \(names)"

@@ -1,6 +1,6 @@
 extension NodeDescription {
     /// What fails on the node now, also if an earlier release has described it.
-    package var faults: [Fault] { level < FeatureLevel.problems ? EarlierTexts.faults(of: self) : recordedFaults }
+    package var faults: [Fault] { earlier.storesFaultsAsText ? EarlierTexts.faults(of: self) : recordedFaults }
 }
 
 extension Node {
@@ -81,7 +81,7 @@ extension Fault {
         case .volumesUnlisted: "restart Docker or Podman on that host"
         case .proxyBlind: "conclave service update --force --docker-api discover \(isName ? subject : "SERVICE")"
         case .bridgeClosed: drain
-        case .notIsolated: isName ? "conclave service update --force \(subject)" : drain
+        case .notIsolated: drain
         case .rangeOverlaps: "name a /16 that no host uses, for example: conclave swarm update --node-addr-pool \(free)"
         default: nil
         }

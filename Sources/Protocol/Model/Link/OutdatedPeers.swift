@@ -29,7 +29,8 @@ extension Failure {
             "the release on \(names.joined(separator: ", ")) is below feature level \(FeatureLevel.previous), so all "
                 + "managers must be stopped and upgraded together",
             why: "this version works only beside the release before it",
-            try: "conclave cluster up --upgrade HOSTS_FILE; or by hand: stop conclaved on every manager, copy its state "
+            try:
+                "conclave cluster up --upgrade HOSTS_FILE; or by hand: stop conclaved on every manager, copy its state "
                 + "directory, and then start the new version on each; tasks keep running")
     }
 

@@ -1,4 +1,4 @@
-// Problems that several programs report, or that an earlier release recognises by their words. Each is written once, so
+// Problems that several programs report. Each is written once, so
 // that `status`, the console and the metrics say the same.
 
 extension Problem {

@@ -87,8 +87,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// Over 10 % of the probes between two nodes were lost for a minute. The problem ends after five minutes under 2 %.
     /// - Remedy: Find and repair the link that loses packets.
     case packetLoss = "packet-loss"
-    /// Tasks that were started before an upgrade can reach more than their networks allow.
-    /// - Remedy: Replace those tasks with the command that the problem shows.
+    /// The tasks in a local network that an earlier release has created can reach more than that network allows.
+    /// - Remedy: Drain the node with the command that the problem shows, so that the network is made anew.
     case networkNotIsolated = "network-not-isolated"
     /// One of a host's own routes overlaps the range of the nodes' addresses.
     /// - Remedy: [Choose another range](../Users/Services/CheckNetworks.md).

@@ -55,10 +55,8 @@ public struct NextImage: Message {
     public var image = ""
     /// As in `ContainerSpec`.
     public var lookup: UInt64 = 0
-    /// Whether the task's own login to its registry is used; its value comes again in the same assignment.
-    public var usesLogin = false
-    /// As much of the successor as the node must prove: its image, bind mounts and new networks. From level 12 on, when
-    /// the node need not hold `taskID`. A node of level 13 also gets volumes in host paths, devices and new host ports.
+    /// As much of the successor as the node must prove: its image, bind mounts, volumes in host paths, devices, new networks
+    /// and new host ports. The node need not hold `taskID`.
     @Boxed public var successor: StoredTask?
     /// The successor's login to its registry, whose value comes in the same assignment.
     @Boxed public var login: SourceVersion?
@@ -71,7 +69,6 @@ public struct NextImage: Message {
         try coder.uint64(2, "revision", &revision)
         try coder.string(3, "image", &image)
         try coder.uint64(4, "lookup", &lookup)
-        try coder.bool(5, "uses_login", &usesLogin)
         try coder.message(6, "successor", &_successor)
         try coder.message(7, "login", &_login)
         coder.dropUnknown()

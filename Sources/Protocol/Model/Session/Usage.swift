@@ -13,7 +13,7 @@ public struct GetUsage: Message {
     /// For that question the leader fills in the image's name, and the task's `TaskStatus.imageDigest`.
     public var tag = ""
     public var imageDigest = ""
-    /// Asks only for `TaskUsage.staleMounts`. A node before 0.11.0 ignores this.
+    /// Asks only for `TaskUsage.staleMounts`.
     public var asksMounts = false
     public var unknown = UnknownFields()
 
