@@ -30,7 +30,7 @@ import Wire
         #expect(bench.dispatcher.trace.deliveries.map(\.node) == [bench.one])
     }
 
-    @Test(arguments: [(FeatureLevel.previous, UInt32(11)), (FeatureLevel.own, 14)])
+    @Test(arguments: [(FeatureLevel.previous, UInt32(11)), (FeatureLevel.own, UInt32(14))])
     func `the previous release is told by the first level that a task sees the engine's swarm`(
         nodeLevel: UInt32, sentLevel: UInt32
     ) throws {

@@ -114,23 +114,22 @@ struct OutdatedPeerTests {
         #expect(try dialler.firstAnswer().contains(.goodbye) == false)
     }
 
-    @Test(arguments: [(0, false), (FeatureLevel.previous - 1, true), (FeatureLevel.previous, false)])
+    @Test(arguments: [(UInt32(0), false), (FeatureLevel.previous - 1, true), (FeatureLevel.previous, false)])
     func `a client is refused if it names an outdated level`(level: UInt32, isRefused: Bool) throws {
         let cluster = try TestCluster("outdated")
         defer { cluster.tearDown() }
         try cluster.start("m1")
         let welcome = Welcome { $0.parameters = LinkParameters { $0.level = level } }
-        var multiplexer = Multiplexer(.dialler, frameBytes: Limits.frameBytes, at: .zero)
-        multiplexer.queueMessage(.welcome, stream: 0, welcome.encoded())
-        multiplexer.queueMessage(.ping, stream: 0, Ping().encoded())
         let script = """
-            import socket, sys
-            line = socket.socket(socket.AF_UNIX); line.connect(sys.argv[1]); line.sendall(sys.stdin.buffer.read())
+            import socket, struct, sys
+            def frame(kind, body): return struct.pack("<IHBBI", len(body), kind, 0, 0, 0) + body
+            line = socket.socket(socket.AF_UNIX); line.connect(sys.argv[1])
+            line.sendall(frame(1, sys.stdin.buffer.read()) + frame(3, b""))
             reader = line.makefile("rb")
             for _ in ("welcome", "pong or goodbye"): print(reader.read(int.from_bytes(reader.read(12)[:4], "little")))
             """
-        let frames = Data(multiplexer.takeFrames(.max).array)
-        let answer = try run("/usr/bin/python3", ["-c", script, cluster.socket("m1")], input: frames)
+        let body = Data(welcome.encoded().array)
+        let answer = try run("/usr/bin/python3", ["-c", script, cluster.socket("m1")], input: body)
         #expect(answer.code == 0 && answer.output.contains("install the cluster") == isRefused, "\(answer.all)")
     }
 }

@@ -2,6 +2,7 @@ import Logging
 import Model
 import Platform
 import Store
+import Wire
 
 // A store may come from any release, but the leader's cores know only the previous release's level and their own. So a leader
 // that finds an older store proposes nothing but the entry that raises it to the previous release's level.

@@ -1,4 +1,5 @@
 import Bytes
+import DaemonTools
 import Foundation
 import TestSupport
 import Testing

@@ -80,8 +80,7 @@ extension Fault {
         case .diskFilling, .diskNearlyFull: "make room on that disk"
         case .volumesUnlisted: "restart Docker or Podman on that host"
         case .proxyBlind: "conclave service update --force --docker-api discover \(isName ? subject : "SERVICE")"
-        case .bridgeClosed: drain
-        case .notIsolated: drain
+        case .bridgeClosed, .notIsolated: drain
         case .rangeOverlaps: "name a /16 that no host uses, for example: conclave swarm update --node-addr-pool \(free)"
         default: nil
         }
