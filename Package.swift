@@ -28,16 +28,29 @@ let sizeFlags = [
     "-Xllvm", "-sil-inline-overall-caller-block-limit=40",
 ]
 
-/// What a module or a program is compiled with.
-func settings(of name: String) -> [SwiftSetting] {
-    var settings = strict
-    if !optimisedForSpeed.contains(name) {
-        settings.append(.unsafeFlags(sizeFlags, .when(configuration: .release)))
+/// A release keeps the internal names of all modules but these, so that tests can import them with `@testable`. Every byte
+/// passes through these, and their tests need only what they export.
+let closedToTests: Set = ["Bytes", "Cryptography", "Masking", "Model", "Noise", "Sealing", "Text"]
+
+/// Set by `Tools/build release --tests`, which links the tests to the modules that we ship. It changes none of those.
+let isReleaseWithTests = Context.environment["CONCLAVE_RELEASE_TESTS"] == "1"
+
+/// For code that only tests run in such a build. With its interface in a job of its own, a module takes 11 % longer.
+let unoptimisedFlags = ["-Onone", "-no-emit-module-separately-wmo"]
+
+/// What the target in the folder `path` is compiled with.
+func settings(of name: String, in path: String) -> [SwiftSetting] {
+    let isShipped = path.hasPrefix("Sources/") && !path.hasPrefix("Sources/Simulation/")
+    var release = closedToTests.contains(name) ? [] : ["-enable-testing"]
+    if isReleaseWithTests, !isShipped, !optimisedInTests.contains(name) {
+        release += unoptimisedFlags
+    } else if !optimisedForSpeed.contains(name) {
+        release += sizeFlags
     }
-    if optimisedInTests.contains(name) {
-        settings.append(.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug)))
-    }
-    return settings
+    let debug = optimisedInTests.contains(name) ? ["-O", "-assert-config", "Debug"] : []
+    return strict + [
+        .unsafeFlags(release, .when(configuration: .release)), .unsafeFlags(debug, .when(configuration: .debug)),
+    ]
 }
 
 /// The name of a target that is called after its folder.
@@ -50,7 +63,7 @@ func module(
 ) -> Target {
     let name = name ?? lastPart(of: path)
     return .target(
-        name: name, dependencies: arrows, path: path, exclude: exclude, swiftSettings: settings(of: name),
+        name: name, dependencies: arrows, path: path, exclude: exclude, swiftSettings: settings(of: name, in: path),
         plugins: plugins)
 }
 
@@ -58,15 +71,21 @@ func program(_ path: String, _ arrows: Target.Dependency..., named name: String?
     -> Target
 {
     let name = name ?? lastPart(of: path)
+    // Hosts have no Swift. The tests' program would inherit this flag, and the test library has no static form.
+    let hasRuntimeInside = path.hasPrefix("Sources/Programs/") && !isReleaseWithTests
+    let linking = hasRuntimeInside ? ["-static-stdlib", "-lswiftSynchronization"] : []
     return .executableTarget(
-        name: name, dependencies: arrows, path: path, resources: resources, swiftSettings: settings(of: name))
+        name: name, dependencies: arrows, path: path, resources: resources,
+        swiftSettings: settings(of: name, in: path),
+        linkerSettings: [.unsafeFlags(linking, .when(configuration: .release))])
 }
 
 /// The tests of one module; `arrows` are what they need beside it.
 func tests(_ name: String, _ arrows: Target.Dependency...) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: arrows,
-        exclude: data[name] ?? [], swiftSettings: strict)
+        exclude: data[name] ?? [],
+        swiftSettings: strict + (isReleaseWithTests ? [.unsafeFlags(unoptimisedFlags)] : []))
 }
 
 /// What lies beside the tests and is not Swift.
