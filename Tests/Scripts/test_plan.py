@@ -88,6 +88,26 @@ class Parts(unittest.TestCase):
             self.assertIn(f"CONCLAVE_BIN={plan.RELEASE}", step.command, step.name)
             self.assertIn(made.release, step.after, step.name)
 
+    def test_ci_has_the_tests_and_the_steps_of_the_first_two_parts(self):
+        scopes = [plan.Scope.PLAIN, plan.Scope.REST, plan.Scope.CI]
+        first, second, both = (plan.efforts_in(scope, LISTED) for scope in scopes)
+        self.assertEqual((both, len(both)), (first | second, len(LISTED)))
+        first, second, both = map(self.names, scopes)
+        self.assertEqual((first | second) ^ both, {"release build", "the release's programs"})
+
+    def test_ci_uses_no_debug_build(self):
+        made = plan.Plan([], plan.Scope.CI)
+        self.assertEqual(made.build.command, ["Tools/build", "release", "--tests"])
+        for step in made.first_steps() + made.steps_after_build():
+            self.assertNotIn("debug", " ".join(step.command).replace(str(ROOT), ""), step.name)
+            self.assertEqual(made.release in step.after, f"CONCLAVE_BIN={plan.RELEASE}" in step.command, step.name)
+            self.assertTrue(made.release in step.after or not step.name.startswith("Integration"), step.name)
+
+    def test_a_module_on_the_release_builds_the_programs_only_if_it_runs_them(self):
+        for word, needs_programs in [("Store", False), ("IntegrationTests.SickNodeTests", True), ("Sick.*", True)]:
+            made = plan.Plan([word], plan.Scope.PLAIN, is_release=True)
+            self.assertEqual(made.release in made.first_steps(), needs_programs, word)
+
     def test_the_fuzzers_and_the_torture_test_run_only_on_request(self):
         for name in ["fuzzers", "torture"]:
             self.assertNotIn(name, self.names(plan.Scope.ALL))
@@ -104,13 +124,15 @@ class Parts(unittest.TestCase):
         self.assertEqual([part.get(LISTED[0]) for part in parts], [None, None, "full"])
 
     def test_a_chosen_test_keeps_the_effort_of_the_environment(self):
-        [step] = plan.Plan(["SickNode"], plan.Scope.PLAIN).test_steps()
-        self.assertEqual(step.command[: len(plan.BUNDLE)], plan.BUNDLE)
+        made = plan.Plan(["SickNode"], plan.Scope.PLAIN)
+        [step] = made.test_steps()
+        self.assertEqual(step.command[: len(made.bundle)], made.bundle)
 
     def test_further_seeds_run_only_their_own_tests(self):
-        [step] = [step for step in plan.Plan([], plan.Scope.SEEDS).test_steps() if "further" in step.name]
+        made = plan.Plan([], plan.Scope.SEEDS)
+        [step] = [step for step in made.test_steps() if "further" in step.name]
         selection = ["--filter", f"^(?:\\Q{LISTED[1]}\\E)"]
-        self.assertEqual(step.command, ["env", "CONCLAVE_EFFORT=rest", *plan.BUNDLE, *selection])
+        self.assertEqual(step.command, ["env", "CONCLAVE_EFFORT=rest", *made.bundle, *selection])
 
     def test_a_helper_that_uses_seeds_repeats_its_whole_module(self):
         (self.folder / "Helper.swift").write_text("let all = Effort.seeds(1...3)\n")
@@ -126,6 +148,12 @@ class Repository(unittest.TestCase):
         source = "".join(path.read_text() for path in ROOT.glob("Tests/*Tests/*.swift"))
         for name in [f" {suite}Tests " for suite in plan.MAIN_JOB + plan.HEAVY] + plan.HEAVY_TESTS + plan.SOAK_TESTS:
             self.assertTrue(name in source, name)
+
+    def test_no_test_needs_the_internal_names_of_a_module_whose_release_lacks_them(self):
+        [listed] = re.findall(r"let closedToTests: Set = \[(.*?)\]", (ROOT / "Package.swift").read_text(), re.DOTALL)
+        source = "".join(path.read_text() for path in ROOT.glob("Tests/**/*.swift"))
+        opened = set(re.findall(r"@testable import (\w+)", source))
+        self.assertEqual(opened & set(re.findall(r"\w+", listed)), set())
 
     def test_the_suites_that_get_a_process_of_their_own_are_those_that_swift_test_skips(self):
         suite = re.compile(r"(?ms)^(@Suite(?:\(.*?\))?\s)?(?:struct|final class) (\w+Tests)\b")

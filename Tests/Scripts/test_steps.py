@@ -1,6 +1,7 @@
 """The runner behind Tools/test: no failure passes, and no process stays."""
 
 import importlib
+import itertools
 import os
 import shutil
 import signal
@@ -9,6 +10,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 TOOLS = Path(__file__).resolve().parents[2] / "Tools"
 sys.path.insert(0, str(TOOLS / "Testing"))
@@ -57,6 +59,24 @@ class Verdicts(unittest.TestCase):
     def test_a_step_is_ended_at_its_limit(self):
         step = run("sleep 1000", limit_seconds=0.5)
         self.assertEqual((step.lines, report.failures(step)), (["Ended: it takes longer than 0.5 s"], 1))
+
+
+class Lanes(unittest.TestCase):
+    def most_at_once(self, idle_ticks):
+        """Of three waiting steps, in a lane for one, while the cores are idle for so many ticks of each hundred."""
+        ticks = ((idle_ticks * period, 100 * period) for period in itertools.count())
+        self.enterContext(mock.patch.multiple(steps, core_ticks=ticks.__next__, IDLE_SECONDS=0.01, EXTRA_STEPS=1))
+        self.enterContext(mock.patch.object(steps.Lane, "width", 1))
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        script = f"cd {folder}; touch $$; sleep 1; ls | wc -l; rm $$"
+        waiting = [steps.Step("step", ["sh", "-c", script], steps.Lane.WAITING) for _ in range(3)]
+        return max(int(step.lines[0]) for step in steps.run_steps(waiting, 1))
+
+    def test_idle_cores_let_a_few_more_steps_begin(self):
+        self.assertEqual(self.most_at_once(idle_ticks=50), 2)
+
+    def test_busy_cores_let_none(self):
+        self.assertEqual(self.most_at_once(idle_ticks=10), 1)
 
 
 class Leftovers(unittest.TestCase):

@@ -19,7 +19,7 @@ LOGS = Path(".build/test-logs")
 def main(arguments: list[str]) -> int:
     begun = time.monotonic()
     options = {scope.value for scope in Scope if scope.value and scope.value in arguments}
-    words = [word for word in arguments if word not in options]
+    words = [word for word in arguments if word not in [*options, "--release"]]
     if len(options) > 1:
         raise UsageError(f"{' and '.join(sorted(options))} exclude each other")
     scope = Scope("".join(options))
@@ -28,7 +28,7 @@ def main(arguments: list[str]) -> int:
     scale = os.environ["CONCLAVE_TIME_SCALE"]
     if not re.fullmatch("[1-9][0-9]*", scale):
         raise UsageError(f'CONCLAVE_TIME_SCALE is "{scale}"; it must be a whole number from 1 on')
-    plan = Plan(words, scope)
+    plan = Plan(words, scope, is_release="--release" in arguments)
     # The later parts keep the logs of the first.
     logs = LOGS / scope.name.lower() if scope in (Scope.REST, Scope.SEEDS) else LOGS
     shutil.rmtree(logs, ignore_errors=True)

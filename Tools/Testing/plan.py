@@ -12,9 +12,8 @@ from pathlib import Path
 from seeds import unfinished_tests
 from steps import Lane, Purpose, Step
 
-PRODUCTS = Path(__file__).resolve().parents[2] / ".build/debug"
-RELEASE = PRODUCTS.with_name("release")
-BUNDLE = [f"{PRODUCTS}/conclavePackageTests.xctest", "--testing-library", "swift-testing"]
+DEBUG = Path(__file__).resolve().parents[2] / ".build/debug"
+RELEASE = DEBUG.with_name("release")
 
 # Suites on hosts that boot Debian, and install this build's package.
 BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
@@ -88,11 +87,12 @@ class UsageError(Exception):
 
 
 class Scope(enum.Enum):
-    """How much a run without words does, by its option. PLAIN, REST and SEEDS together make ALL."""
+    """How much a run without words does, by its option. PLAIN and REST together make CI, and with SEEDS make ALL."""
 
     QUICK = "--quick"
     PLAIN = ""
     REST = "--rest"
+    CI = "--ci"
     SEEDS = "--seeds"
     ALL = "--all"
 
@@ -171,6 +171,8 @@ def efforts_in(scope: Scope, listed: list[str]) -> dict[str, str]:
             return {test: first_effort(test) for test in listed if not is_heavy(test)}
         case Scope.REST:
             return {test: first_effort(test) for test in listed if is_heavy(test) and not is_for_soak(test)}
+        case Scope.CI:
+            return efforts_in(Scope.PLAIN, listed) | efforts_in(Scope.REST, listed)
         case Scope.SEEDS:
             return remaining_efforts(listed) | dict.fromkeys(filter(is_for_soak, listed), "full")
         case Scope.ALL:
@@ -193,22 +195,31 @@ def isolation() -> list[str]:
 class Plan:
     """The steps for a command line: `first_steps`, and `steps_after_build` once the tests can be listed."""
 
-    def __init__(self, words: list[str], scope: Scope) -> None:
-        if words and scope in (Scope.REST, Scope.SEEDS, Scope.ALL):
+    def __init__(self, words: list[str], scope: Scope, is_release: bool = False) -> None:
+        """With `is_release`, the tests are linked to the release's modules, and there is no debug build."""
+        self.has_heavy_steps = scope not in (Scope.QUICK, Scope.PLAIN)
+        if words and self.has_heavy_steps:
             raise UsageError(f"{scope.value} takes no module or filter; a chosen test always runs with all its seeds")
         self.words = words
         self.scope = scope
         self.has_checks = not words and scope not in (Scope.REST, Scope.SEEDS)
-        self.has_heavy_steps = scope in (Scope.REST, Scope.SEEDS, Scope.ALL)
+        is_release = is_release or scope is Scope.CI
+        self.products = RELEASE if is_release else DEBUG
+        self.bundle = [f"{self.products}/conclavePackageTests.xctest", "--testing-library", "swift-testing"]
         self.isolation = isolation()
         filters = [word for word in words if word not in ("torture", "fuzzers")]
         self.patterns = [pattern_of(word) for word in filters] if words else [re.compile("")]
         known = [target for target in map(target_of, filters) if target]
         targets = known + (["conclaved", "torture"] if "torture" in words else []) if len(known) == len(filters) else []
-        self.build = Step("build, warnings are errors", ["Tools/build", "debug", *targets], limit_seconds=800)
+        self.has_release = self.has_heavy_steps or (is_release and (not targets or "IntegrationTests" in targets))
+        build = ["Tools/build", *(["release", "--tests"] if is_release else ["debug"]), *targets]
+        self.build = Step("build, warnings are errors", build, limit_seconds=1600 if is_release else 800)
         self.build.is_live = True
         self.build.purpose = Purpose.BUILDING
         self.release = Step("release build", ["Tools/build", "release"], limit_seconds=800, after=[self.build])
+        if is_release:
+            # It only links the programs again, and every integration suite waits for it.
+            self.release.name, self.release.lane = "the release's programs", Lane.WAITING
         self.release.is_live = True
         self.release.purpose = Purpose.BUILDING
         install = ["Tools/Testing/packages", *(["--all"] if words or self.has_heavy_steps else [])]
@@ -221,14 +232,18 @@ class Plan:
         return self.has_heavy_steps and os.getuid() == 0
 
     def first_steps(self) -> list[Step]:
-        steps = [self.packages, self.build, *([self.release] if self.has_heavy_steps else [])]
+        steps = [self.packages, self.build, *([self.release] if self.has_release else [])]
         if self.has_checks:
             lint = ["swift", "format", "lint", "--strict", "--recursive", "--configuration", ".swift-format"]
             steps.append(Step("format", [*lint, "Package.swift", "Sources", "Tests", "Tools"]))
             scripts = Step("scripts", ["Tools/scripts"], after=[self.packages])
             own_tests = [sys.executable, "-B", "-m", "unittest", "discover", "--start-directory", "Tests/Scripts"]
             steps += [scripts, Step("tests of the scripts", own_tests, Lane.WAITING, after=[scripts])]
-        return [*steps, self.system] if self.prepares_hosts else steps
+        if self.prepares_hosts:
+            # The package holds the site. It is rendered here, since the longest suites wait for the package.
+            site = Step("the manual's site", ["Tools/site"], after=[self.packages], purpose=Purpose.BUILDING)
+            steps += [self.system, site]
+        return steps
 
     def steps_after_build(self) -> list[Step]:
         steps = self.test_steps() if self.patterns else []
@@ -245,14 +260,15 @@ class Plan:
             run = Step("fuzzers", [*fuzz, "all", "--runs", "2000", "--seconds", "1", "--jobs", "2"], after=[build])
             steps[:0] = [build, run]
         if "torture" in self.words and os.getuid() == 0:
-            steps.append(Step("torture", [*self.isolation, f"{PRODUCTS}/torture", "--minutes", "2"], Lane.WAITING))
+            torture = Step("torture", [*self.isolation, f"{self.products}/torture", "--minutes", "2"], Lane.WAITING)
+            steps.append(self.on_release(torture))
         elif "torture" in self.words:
             print("torture is skipped: its hosts and disks need root", file=sys.stderr)
         if self.has_checks:
             steps[:0] = [
-                Step("arrows", [f"{PRODUCTS}/arrows"]),
-                Step("expectations", [f"{PRODUCTS}/expectations"]),
-                Step("protocol", [f"{PRODUCTS}/wire", "check"]),
+                Step("arrows", [f"{self.products}/arrows"]),
+                Step("expectations", [f"{self.products}/expectations"]),
+                Step("protocol", [f"{self.products}/wire", "check"]),
             ]
         for step in steps:
             step.after.append(self.packages)
@@ -260,14 +276,14 @@ class Plan:
 
     def on_release(self, step: Step) -> Step:
         """Lets a step use the programs that we ship, if this run builds them."""
-        if self.has_heavy_steps:
+        if self.has_release:
             step.command[:0] = ["env", f"CONCLAVE_BIN={RELEASE}"]
             step.after.append(self.release)
         return step
 
     def test_steps(self) -> list[Step]:
         """A process for each module; for each suite if tests were chosen, so that one module uses all cores."""
-        listed = subprocess.check_output([*BUNDLE, "--list-tests"], encoding="utf-8").splitlines()
+        listed = subprocess.check_output([*self.bundle, "--list-tests"], encoding="utf-8").splitlines()
         for pattern in self.patterns:
             if not any(map(pattern.search, listed)):
                 raise UsageError(f"no test matches {pattern.pattern}; try a module, such as Tools/test Planning")
@@ -295,7 +311,7 @@ class Plan:
         return steps
 
     def test_step(self, name: str, tests: list[str], listed: list[str]) -> Step:
-        step = Step(name, [*self.isolation, *BUNDLE], tests=len(tests))
+        step = Step(name, [*self.isolation, *self.bundle], tests=len(tests))
         prefix = name + ("/" if "." in name else ".")
         others = [test for test in listed if test.startswith(prefix) and test not in tests]
         # The shorter list is named: one argument holds at most 128 KiB.

@@ -15,6 +15,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 CORES = len(os.sched_getaffinity(0))
+# While more than this share of the cores was idle for so long, one more waiting step begins, beyond the lane's width.
+IDLE_SHARE, IDLE_SECONDS = 0.2, 5.0
+EXTRA_STEPS = min(2 * CORES, 4)
 # A verdict may begin within a line: the test library cuts the line before it at a NUL in an argument.
 VERDICT = re.compile(
     r" Test (?!run with |case )(?P<name>.*?)(?: with \d+ test cases?)?"
@@ -86,6 +89,28 @@ def cpu_seconds_of(pid: str) -> float:
     return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
 
 
+def core_ticks() -> tuple[int, int]:
+    """The idle time and the whole time of the cores that this process may use."""
+    names = {f"cpu{number}" for number in os.sched_getaffinity(0)}
+    lines = map(str.split, Path("/proc/stat").read_text().splitlines())
+    cores = [list(map(int, words[1:9])) for words in lines if words[0] in names]
+    return sum(ticks[3] for ticks in cores), sum(sum(ticks) for ticks in cores)
+
+
+class IdleWatch:
+    """Tells whether the cores have room for another step."""
+
+    def __init__(self) -> None:
+        self.since, self.ticks = time.monotonic(), core_ticks()
+
+    def finds_room(self) -> bool:
+        """Judges each period once, so that a step's load shows before the next is let in."""
+        if time.monotonic() < self.since + IDLE_SECONDS:
+            return False
+        before, self.since, self.ticks = self.ticks, time.monotonic(), core_ticks()
+        return self.ticks[0] - before[0] > IDLE_SHARE * (self.ticks[1] - before[1])
+
+
 class Execution:
     """A step that has begun. It is put into `ended` when its last process is gone."""
 
@@ -143,16 +168,23 @@ def run_steps(waiting: list[Step], time_scale: int) -> Generator[Step, None, Non
     """
     running: dict[Step, Execution] = {}
     ended: queue.Queue[Step] = queue.Queue()
+    watch = IdleWatch()
     try:
         while True:
+            is_idle = watch.finds_room()
             for step in list(waiting):
-                has_room = sum(other.lane is step.lane for other in running) < step.lane.width
+                extra = EXTRA_STEPS if is_idle and step.lane is Lane.WAITING else 0
+                has_room = sum(other.lane is step.lane for other in running) < step.lane.width + extra
                 if has_room and all(earlier.code == 0 for earlier in step.after):
                     waiting.remove(step)
                     running[step] = Execution(step, time_scale, ended)
+                    is_idle = False
             if not running:
                 return
-            step = ended.get()
+            try:
+                step = ended.get(timeout=IDLE_SECONDS)
+            except queue.Empty:
+                continue
             del running[step]
             yield step
     finally:
