@@ -3,6 +3,7 @@
 The laptop is the host outside. As on a Mac, its engine runs on another host, with which it shares only folders.
 """
 
+import fcntl
 import json
 import re
 import secrets
@@ -73,8 +74,11 @@ def laptop(engine, is_rootless=False):
 def registry_program():
     """Debian's registry. It is only unpacked, since its package would serve this machine's network."""
     folder = TOP / ".build/docker-registry"
-    if not (folder / "usr/bin/docker-registry").exists():
-        with tempfile.TemporaryDirectory() as work:
+    folder.parent.mkdir(exist_ok=True)
+    # Several scenarios may ask at once.
+    with folder.with_suffix(".lock").open("w") as lock, tempfile.TemporaryDirectory() as work:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (folder / "usr/bin/docker-registry").exists():
             fetch = "apt-get download docker-registry"
             line = f"{{ {fetch} || {{ apt-get update && {fetch}; }}; }} && dpkg-deb --extract *.deb {folder}"
             if subprocess.run(line, shell=True, cwd=work, capture_output=True, check=False).returncode:
