@@ -69,7 +69,7 @@ struct PackageTests {
     }
 
     @Test func `systemd brings the daemon back after a hang, a read-only disk and a late address`() throws {
-        let hosts = try BootedHosts(1)
+        let hosts = try BootedHosts(1, withDependencies: true)
         defer { hosts.tearDown() }
         func change(_ settings: String) throws {
             try hosts.must(
@@ -104,7 +104,7 @@ struct PackageTests {
     }
 
     @Test func `a shutdown stops tasks in their own way, and they return unless their condition is none`() throws {
-        let hosts = try BootedHosts(1)
+        let hosts = try BootedHosts(1, withDependencies: true)
         defer { hosts.tearDown() }
         try hosts.must(
             1,
@@ -128,7 +128,7 @@ struct PackageTests {
     }
 
     @Test func `a credential unlocks the manager, and the journal has the events' fields`() throws {
-        let hosts = try BootedHosts(1)
+        let hosts = try BootedHosts(1, withDependencies: true)
         defer { hosts.tearDown() }
         try hosts.must(
             1, "\(install) && conclave swarm init --autolock >/dev/null && \(service) && mkdir -m 700 /run/credstore")

@@ -43,7 +43,7 @@ struct WatchdogUnderSystemdTests {
         try #require(built.code == 0, "\(built.all)")
         let library = try Data(contentsOf: URL(filePath: folder["faults.so"])).base64EncodedString()
 
-        let hosts = try BootedHosts(1)
+        let hosts = try BootedHosts(1, withDependencies: true)
         defer { hosts.tearDown() }
         let period = Int(scaled(4))
         try hosts.must(1, "base64 -d >/usr/lib/test-faults.so", input: library)

@@ -33,9 +33,10 @@ final class BootedHosts: Hosts {
     private static let tool = Repository.root.appending(path: "Tools/hosts").path
 
     /// Unless `asBuilt`, the first revision is a copy that differs only in its compression, and unpacks faster.
-    init(_ count: Int, asBuilt: Bool = false) throws {
+    /// `withDependencies` saves installing what the package depends on, in tests whose subject is not the installation.
+    init(_ count: Int, asBuilt: Bool = false, withDependencies: Bool = false) throws {
         do {
-            try control("start", "\(count)")
+            try control("start", "\(count)", options: withDependencies ? ["--with-dependencies"] : [])
             let packages = try Packages.folder()
             let first = "\(packages)/\(asBuilt ? "" : "repacked/")\(Packages.name(revision: 1))"
             try must(0, "cp \(first) \(packages)/\(Packages.name(revision: 2)) .")
@@ -46,9 +47,9 @@ final class BootedHosts: Hosts {
         }
     }
 
-    /// Runs `Tools/hosts VERB FOLDER ARGUMENT`.
-    func control(_ verb: String, _ argument: String) throws {
-        let finished = try IntegrationTests.run(Self.tool, [verb, base, argument])
+    /// Runs `Tools/hosts VERB FOLDER ARGUMENT OPTION...`.
+    func control(_ verb: String, _ argument: String, options: [String] = []) throws {
+        let finished = try IntegrationTests.run(Self.tool, [verb, base, argument] + options)
         guard finished.code == 0 else { throw TestFailure("hosts \(verb): \(finished.all)") }
     }
 
