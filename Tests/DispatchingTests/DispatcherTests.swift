@@ -14,7 +14,8 @@ import Wire
         #expect(effects.changedPresences == [bench.one])
         #expect(bench.correction(of: bench.one)?.status?.state == .ready)
         #expect(effects.assignments.map(\.kind) == [.complete])
-        #expect(effects.assignments[0].changes.isEmpty)
+        let places = WatchedPlaces { $0.listsNamedVolumes = true }
+        #expect(effects.assignments[0].changes == [AssignmentChange(.watchedPlaces(places))])
     }
 
     @Test func `a complete assignment holds the node's own tasks and only their values`() {
@@ -27,6 +28,20 @@ import Wire
         let sent = bench.seal(effects).assignments
         #expect(sent.map(\.kinds) == [["value", "task", "versions"]])
         #expect(bench.dispatcher.trace.deliveries.map(\.node) == [bench.one])
+    }
+
+    @Test(arguments: [(FeatureLevel.previous, UInt32(11)), (FeatureLevel.own, 14)])
+    func `the previous release is told by the first level that a task sees the engine's swarm`(
+        nodeLevel: UInt32, sentLevel: UInt32
+    ) throws {
+        var bench = Bench()
+        var node = try #require(bench.store.node(bench.one))
+        node.description = NodeDescription { $0.level = nodeLevel }
+        bench.store.transact(bench.context) { $0.put(node, spec: false) }
+        bench.change(bench.addTask(1, on: bench.one, uses: false)) { ($0.firstLevel, $0.seesEngineSwarm) = (14, true) }
+        let sent = bench.register(bench.one, 1).1.assignments.flatMap(\.changes)
+        let levels = sent.compactMap { if case .task(let task)? = $0.thing { task.firstLevel } else { nil } }
+        #expect(levels == [sentLevel])
     }
 
     @Test func `a node without a task that names the secret is never sent it`() {

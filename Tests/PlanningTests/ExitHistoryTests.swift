@@ -16,7 +16,7 @@ struct ExitHistoryTests {
         var problems: [Problem] { history.problems(in: world.store, at: now) }
 
         init(level: UInt32 = FeatureLevel.own, replicas: UInt64 = 1, _ edit: (inout ServiceSpec) -> Void = { _ in }) {
-            world.run(.raiseLevel(RaiseLevel { $0.level = level }))
+            world = World(nodes: 1, level: level)
             var spec = World.spec(replicas: replicas)
             spec.task?.restart = nil
             edit(&spec)
@@ -121,15 +121,21 @@ struct ExitHistoryTests {
         }
     }
 
-    @Test func `a service from before the upgrade is no problem, but its tasks show enough for advice`() throws {
-        var scene = Scene(level: FeatureLevel.quickExits - 1)
-        scene.world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.own }))
+    @Test
+    func `a service of an earlier level is a problem only from level 14 on, but its tasks show enough for advice`()
+        throws
+    {
+        var scene = Scene(level: 12)
+        scene.world.run(.raiseLevel(RaiseLevel { $0.level = 13 }))
         try scene.end(times: 6)
         let service = try #require(scene.world.store.service(World.service))
         let tasks = Array(scene.world.store.allTasks.byAge.reversed())
         #expect(scene.problems.isEmpty && QuickExits.count(among: tasks, of: service, at: scene.world.now) >= 3)
         scene.wait(minutes: 15)
         #expect(QuickExits.count(among: tasks, of: service, at: scene.world.now) == 0)
+        scene.world.run(.raiseLevel(RaiseLevel { $0.level = 14 }))
+        try scene.end(times: 7)
+        #expect(scene.problems.map(\.knownCode) == [.serviceKeepsEnding])
     }
 
     @Test(arguments: [(UInt64(1), 1), (15, 0)])

@@ -24,12 +24,13 @@ struct PlaceTests {
     }
 
     /// A database on three nodes, which have these folders.
-    private func started(on folders: [PlaceFacts], level: UInt32 = FeatureLevel.own) -> World {
-        var world = World(engines: 3, level: level)
+    ///
+    private func started(on folders: [PlaceFacts]) -> World {
+        var world = World(engines: 3)
         for number: UInt64 in 1...3 { world.report(number, volumes: [], places: []) }
         world.create(World.database(Self.path))
         world.settle(5)
-        #expect(level < FeatureLevel.places || world.store.allTasks.allSatisfy { $0.nodeID == .none })
+        #expect(world.store.allTasks.allSatisfy { $0.nodeID == .none })
         for (number, folder) in zip(UInt64(1)..., folders) { world.report(number, volumes: [], places: [folder]) }
         world.settle()
         return world
@@ -80,17 +81,6 @@ struct PlaceTests {
     func `the host's own folders are no places`(source: String) {
         #expect(Mount { ($0.type, $0.source) = (.bind, source) }.place == nil)
         #expect(Mount { ($0.type, $0.source) = (.bind, "/srv//./a/") }.place == "/srv/a")
-    }
-
-    @Test func `a service from before the upgrade moves as it did, and its owner is asked`() {
-        var world = started(on: [Self.folder(), Self.folder(), Self.folder()], level: 11)
-        let tasks = world.taskIDs
-        world.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.places }))
-        world.settle()
-        #expect(world.taskIDs == tasks && world.problems.map(\.knownCode) == [.volumePolicyUnset])
-        world.set(1, .drain)
-        world.settle()
-        #expect(world.nodeNumbers == [2] && world.problems.contains { $0.knownCode == .volumeLeftBehind })
     }
 
     @Test(arguments: [false, true])

@@ -113,7 +113,8 @@ import Wire
         #expect(world.store.task(failed)?.hasEnded == true)
         world.settle(600)
         #expect(world.status?.state == .paused)
-        #expect(world.running.filter { $0.spec == spec.task }.count == 3)
+        // A position whose new program never began returns to the earlier spec.
+        #expect(world.running.filter { $0.spec == spec.task }.count == (behaviour == .rejected ? 4 : 3))
     }
 
     @Test func `a paused update resumes when a new spec or the same one is submitted`() {
@@ -278,14 +279,16 @@ import Wire
     }
 
     @Test func `a task that fails after its monitoring period does not fail the update`() {
-        let spec = World.spec(replicas: 2, update: World.config(delay: 60_000, monitor: 2000))
+        let spec = World.spec(replicas: 2, update: World.config(monitor: 2000))
         var world = settled(spec)
+        // The second old task does not stop, so the update outlasts the first task's monitoring period.
+        world.silent = Set(world.running.filter { $0.slot == 2 }.map(\.nodeID))
         world.update(changed(spec) { $0.task?.forceUpdate = 1 })
         #expect(world.settle(within: 100) { $0.running.contains { $0.spec?.forceUpdate == 1 } })
         world.settle(30)
         world.fails = true
         #expect(
-            world.settle(within: 2) { world in
+            world.settle(within: 10) { world in
                 world.store.allTasks.contains { $0.state == .failed && $0.spec?.forceUpdate == 1 }
             })
         world.fails = false
@@ -354,9 +357,10 @@ import Wire
         #expect(world.running.count == 2)
     }
 
-    @Test func `an update whose task finds no node does not wait for ever`() {
+    @Test func `a start-first update whose task finds no node does not wait for ever`() {
         var world = settled(World.spec(replicas: 2))
-        world.update(World.spec(replicas: 2, force: 1, constraints: ["node.labels.none==1"]))
+        let pace = World.config(order: .startFirst)
+        world.update(World.spec(replicas: 2, force: 1, constraints: ["node.labels.none==1"], update: pace))
         world.settle(590)
         #expect(world.status?.state == .updating)
         world.settle(60)
@@ -442,11 +446,12 @@ import Wire
     func `a stuck position holds up no other if its failure does not end the update`(
         action: FailureAction, ratio: Double
     ) {
-        let spec = World.spec(replicas: 2, update: World.config(action: action, ratio: ratio))
+        let spec = World.spec(replicas: 2, update: World.config(action: action, ratio: ratio, order: .startFirst))
         var world = settled(spec)
         world.update(changed(spec) { $0.task?.placement?.constraints = ["node.labels.none==1"] })
-        #expect(world.settle(within: 1400) { $0.status?.state == .completed })
-        #expect(world.running.isEmpty)
+        #expect(world.settle(within: 1400) { $0.status?.state == .paused })
+        #expect(["could not replace web.1", "web.2"].allSatisfy { world.status?.message.contains($0) == true })
+        #expect(world.running.count == 2)
     }
 
     // MARK: - Nodes in the middle of an update

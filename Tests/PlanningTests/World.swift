@@ -41,12 +41,16 @@ struct World {
     var suspects = SuspectServices()
     var now = Timestamp(seconds: 1000)
     var generator: SplitMix
+    /// The level that the next entries state; 0: the store's level applies.
+    var entryLevel: UInt32 = 0
     /// Every program fails as soon as it runs.
     var fails = false
     /// Nodes on which every program fails.
     var failing: Set<NodeID> = []
     /// Nodes that are cut off: their programs keep running, but they send no reports.
     var silent: Set<NodeID> = []
+    /// Nodes whose proofs of successors the test gives. The other nodes pass each proof at once.
+    var scriptedProvers: Set<NodeID> = []
     /// The nodes that the planner is told are silent; `nil`: there never were any. It polls for their return.
     var overdue: Set<NodeID>?
     /// Nodes that have not reported their tasks to this leader yet, and when they will.
@@ -72,7 +76,8 @@ struct World {
     static func node(_ number: UInt64) -> NodeID { NodeID(high: number, low: 0) }
     static let service = ServiceID(high: 50, low: 50)
 
-    init(seed: UInt64 = 1, nodes: UInt64) {
+    /// - Parameter level: one below `FeatureLevel.previous` is for tests of how old entries apply. No leader plans there.
+    init(seed: UInt64 = 1, nodes: UInt64, level: UInt32 = FeatureLevel.own) {
         generator = SplitMix(seed: seed)
         planner = Planner(generator: SplitMix(seed: seed &+ 1))
         var cluster = Cluster()
@@ -87,6 +92,7 @@ struct World {
         run(.bootstrap(bootstrap))
         for number in 2..<max(2, nodes + 1) { add(number) }
         for number in 1...nodes { set(number, .ready) }
+        run(.raiseLevel(RaiseLevel { $0.level = level }))
     }
 
     /// Elects another leader, with a fresh planner.
@@ -105,7 +111,7 @@ struct World {
         unheard.isEmpty ? observed : observed.filter { unheard[store.task($0.key)?.nodeID ?? .none] == nil }
     }
 
-    private func isHeard(_ node: NodeID) -> Bool { !silent.contains(node) && unheard[node] == nil }
+    func isHeard(_ node: NodeID) -> Bool { !silent.contains(node) && unheard[node] == nil }
 
     private mutating func register() {
         for (node, time) in unheard where time <= now {
@@ -130,10 +136,10 @@ struct World {
             $0.time = now
             $0.command = command
         }
+        var entry = Entry(term: max(store.term, Term(1)), index: store.index.next, body: proposal.encoded())
+        entry.minLevel = entryLevel
         do {
-            let outcome = try store.apply(
-                Entry(term: max(store.term, Term(1)), index: store.index.next, body: proposal.encoded())
-            ).outcome
+            let outcome = try store.apply(entry).outcome
             if store.allTasks.count < Self.maxCheckedTasks { store.checkInvariants() }
             if let state = store.service(Self.service)?.updateStatus?.state, state != states.last {
                 states.append(state)
@@ -147,8 +153,7 @@ struct World {
 
 extension World {
     mutating func set(
-        _ number: UInt64, _ state: NodeState, cpu: UInt64 = 0, memory: UInt64 = 0, runners: [String] = ["process"],
-        level: UInt32 = FeatureLevel.own, fetchesAhead: Bool = false
+        _ number: UInt64, _ state: NodeState, cpu: UInt64 = 0, memory: UInt64 = 0, runners: [String] = ["process"]
     ) {
         var observation = NodeObservation()
         observation.id = Self.node(number)
@@ -159,8 +164,7 @@ extension World {
                 $0.cpuNano = cpu
                 $0.memoryBytes = memory
                 $0.runners = runners
-                $0.level = level
-                $0.fetchesAhead = fetchesAhead
+                $0.level = FeatureLevel.own
             }
         }
         run(.observeNodes(ObserveNodes { $0.nodes = [observation] }))
@@ -282,7 +286,7 @@ extension World {
             changedTasks = []
             (wakeAt, seen) = (plan.wakeAt, store.index)
             if let wakeAt, wakeAt <= now { fault("P3: the planner asks to be woken at once") }
-            guard !plan.isEmpty else { if plan.isPartial { continue } else { return } }
+            guard !plan.isEmpty else { if plan.isPartial || passProofs() { continue } else { return } }
             let earlier = self
             defer { check(since: earlier) }
             let before = store.index

@@ -14,7 +14,8 @@ extension RequestPlanner {
         var answer = VolumeList()
         answer.volumes = try page.rows(of: all, named: list.references) { name throws(Failure) in
             guard let volume = all[ReplicatedStore.pageID(ofName: name)] else {
-                throw Failure(.notFound, "volume \(name.quoted) not found", try: "conclave volume ls")
+                throw Failure(.notFound, "volume \(name.quoted) not found", try: "conclave volume ls").because(
+                    .noSuchObject)
             }
             return volume
         } accept: { volume in
@@ -43,12 +44,12 @@ extension RequestPlanner {
     }
 
     func plan(_ change: ChangeVolume) throws(Failure) -> Planned {
-        let isPath = PlaceName(change.volume).isPath && store.level >= FeatureLevel.places
+        let isPath = PlaceName(change.volume).isPath
         guard isPath || Names.isVolume(change.volume) else {
             throw Failure(.invalid, "\(change.volume.quoted) is not the name of a volume", try: "conclave volume ls")
         }
         var command = MoveVolume { $0.volume = isPath ? PlaceName.normalised(path: change.volume) : change.volume }
-        command.acceptsEmpty = change.acceptsEmpty && store.level >= FeatureLevel.keptData
+        command.acceptsEmpty = change.acceptsEmpty
         guard !change.node.isEmpty else {
             guard change.acceptsEmpty else {
                 throw Failure(

@@ -33,7 +33,7 @@ struct DataAffinity {
     /// Prefers the node on which a single replica last had an unnamed volume, since the next task there takes that
     /// volume over.
     mutating func addUnnamedVolumes(of service: Service, in store: ReplicatedStore) {
-        guard service.kind == .service, service.hasOneReplica, service.firstLevel >= FeatureLevel.places else { return }
+        guard service.kind == .service, service.hasOneReplica, !service.earlier.dropsDisposableVolumes else { return }
         let latest = store.reportedVolumes(of: service).filter(\.parent.isEmpty).max { $0.lastUse < $1.lastUse }
         if let holder = latest?.holder { preferred.append(holder.nodeID) }
     }
@@ -55,7 +55,6 @@ struct DataAffinity {
     private static func demand(ofCommand task: StoredTask, on places: [String], in store: ReplicatedStore)
         -> VolumeFinder.Demand
     {
-        guard store.level >= FeatureLevel.places else { return .none }
         for (_, home) in store.volumeHomes where places.contains(home.volume) {
             guard let owner = store.service(named: home.service),
                 owner.spec?.task?.placement?.constraints == task.spec?.placement?.constraints
@@ -96,7 +95,7 @@ struct DataAffinity {
                     break
                 }
                 preferred.append(node.id)
-                if case .none = demand, service.volumePolicy(for: volume) == .wait, service.kind == .service {
+                if case .none = demand, service.waitsForData, service.kind == .service {
                     demand = .node(node, volume: volume)
                 }
             case .replaced(let node): preferred.append(node.id)

@@ -7,11 +7,19 @@ import Store
 extension ReplicatedStore {
     /// The name of a task's node if the task may still run there, unseen, and nobody has said that it does not.
     package func silentNode(of task: StoredTask) -> String? {
-        guard level >= FeatureLevel.keptData, !task.hasEnded || task.state == .orphaned else { return nil }
+        guard !task.hasEnded || task.state == .orphaned else { return nil }
         guard let node = nodes[task.nodeID] else { return cluster?.absentNodes.first { $0.id == task.nodeID }?.name }
         guard let status = node.status, status.state == .down, !node.isLost else { return nil }
         // A node that has been back since the task was orphaned has stopped it.
         return task.hasEnded && status.since > task.status?.since ?? .zero ? nil : node.name
+    }
+
+    /// The name of a task's node if the task may be writing data there, while the managers refuse that node for its old
+    /// release. Such a node is most likely alive, and has not said which unnamed volumes its tasks have.
+    package func refusedNode(ofWriter task: StoredTask) -> String? {
+        guard task.state == .orphaned, sharedNode(task.nodeID)?.value.isOutdated == true else { return nil }
+        let writesToMount = task.spec?.program?.mounts.contains { $0.type != .tmpfs && !$0.readOnly } == true
+        return writesToMount || service(task.serviceID)?.mayHaveKeptVolumes == true ? silentNode(of: task) : nil
     }
 
     /// What a restore or a recovery tells its operator; empty: no task can have to wait for another node.

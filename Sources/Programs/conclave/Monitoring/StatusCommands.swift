@@ -30,7 +30,10 @@ enum StatusCommands {
     ) { session throws(Failure) in
         session.awaitsRestart = false
         let (answer, note) = try fetchStatus(session)
-        let checklist = session.parsed.has("production") && note == nil ? try ProductionChecklist(answer, session) : nil
+        let tooOld = try oldClusterNote(for: answer, session)
+        let isComplete = note == nil && tooOld == nil
+        let checklist =
+            session.parsed.has("production") && isComplete ? try ProductionChecklist(answer, session) : nil
         if let format = session.parsed.text("format") {
             var fields = answer.dockerJSON.object ?? JSONObject()
             fields["Production"] = checklist?.json
@@ -40,16 +43,16 @@ enum StatusCommands {
             } else {
                 try session.showObjects([object], format)
             }
-        } else if let width = Output.columns {
+        } else if let width = Output.columns, tooOld == nil {
             let verdict = StatusVerdict(status: answer, isIncomplete: note != nil).text(width: width, session)
             session.printText(verdict + "\n" + (checklist?.text(width: width) ?? text(answer, session, width: width)))
         } else {
             session.printText(text(answer, session) + (checklist.map { "\n" + $0.text() } ?? ""))
         }
         if let note { session.reportFailure(note) }
-        let hasVerdict = Output.columns != nil && !session.parsed.isGiven("format")
-        if hasVerdict || session.parsed.has("check") { ProblemCommands.noteEarlierLeader(of: answer, session) }
-        let hasProblem = session.parsed.has("check") && answer.problems.contains { !$0.accepted }
+        if let tooOld { session.reportFailure(tooOld) }
+        // An old leader reports fewer problems, so a short list must not be mistaken for a healthy cluster.
+        let hasProblem = session.parsed.has("check") && (tooOld != nil || answer.problems.contains { !$0.accepted })
         return note?.code.exitCode ?? (hasProblem ? ProblemCommands.problemFound : 0)
     }
 
@@ -79,6 +82,11 @@ enum StatusCommands {
         } catch {
             return (own, error)
         }
+    }
+
+    /// What to do if most other commands refuse this cluster for its age.
+    static func oldClusterNote(for status: ClusterStatus, _ session: Session) throws(Failure) -> Failure? {
+        try session.client().connection.oldClusterCheck.refusal(of: status)
     }
 
     // MARK: - Showing
@@ -174,7 +182,7 @@ enum StatusCommands {
             + Showing.table(table, [.ordinary, .name, .ordinary, .below, .ordinary, .ordinary], width: width)
     }
 
-    /// A manager of an earlier release does not report what unlocks it.
+    /// A manager that has not described itself yet does not report what unlocks it.
     private static func diskText(_ name: String, _ lock: NodeLock?) -> String {
         guard let lock else { return "\(name) does not report what unlocks it" }
         return "\(name) is opened by \(lock.openers.joined(separator: ", ")); if stolen, it reveals \(lock.exposure)"
@@ -203,7 +211,7 @@ enum StatusCommands {
         return "\n" + Showing.table(table, [.name, .ordinary, .ordinary, .below], width: width)
     }
 
-    /// `4`, or `3; level 4 waits for m2, m3`.
+    /// `14`, or `13; level 14 waits for m2, m3`.
     static func levelText(_ status: ClusterStatus) -> String {
         let behind = status.members.filter { $0.level <= status.level }
         guard status.level < FeatureLevel.own, status.keys != nil, !behind.isEmpty else { return "\(status.level)" }

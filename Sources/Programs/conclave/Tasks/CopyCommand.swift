@@ -25,7 +25,7 @@ enum CopyCommand {
 
             A file that is itself a mount, or is in a folder that you may not write to, can only be overwritten. cp \
             first receives all of it into temporary space, and refuses if there is no room for that second copy. With \
-            --in-place, and on a node of release 0.10.0, such a file is overwritten as the copy arrives, so an \
+            --in-place, such a file is overwritten as the copy arrives, so an \
             interruption leaves only a part of it.
             """,
         examples: [
@@ -46,7 +46,7 @@ enum CopyCommand {
                 .invalid, "exactly one of the two paths must be in a task",
                 try: "write that one as TASK:PATH, and begin a local path that has a colon with ./")
         }
-        try session.requireTaskTools()
+        try session.client().refuseOldCluster()
         try copy(from: source, to: target, session)
         return 0
     }

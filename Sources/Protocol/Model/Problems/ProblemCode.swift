@@ -38,8 +38,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A manager has lost part of its log, and the leader is sending that part again.
     /// - Remedy: Wait, and check the manager's disk.
     case managerRecovering = "manager-recovering"
-    /// A worker has no session with the leader.
-    /// - Remedy: Start the node, or [drain or remove it](../Users/Cluster/Nodes.md).
+    /// A worker has no session with the leader, or is refused because its release is too old.
+    /// - Remedy: Start or upgrade the node, or [drain or remove it](../Users/Cluster/Nodes.md).
     case nodeDown = "node-down"
     /// A host has joined with a token that requires approval.
     /// - Remedy: [Approve or remove the node](../Users/Cluster/JoinHost.md).
@@ -87,8 +87,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// Over 10 % of the probes between two nodes were lost for a minute. The problem ends after five minutes under 2 %.
     /// - Remedy: Find and repair the link that loses packets.
     case packetLoss = "packet-loss"
-    /// Tasks that were started before an upgrade can reach more than their networks allow.
-    /// - Remedy: Replace those tasks with the command that the problem shows.
+    /// The tasks in a local network that an earlier release has created can reach more than that network allows.
+    /// - Remedy: Drain the node with the command that the problem shows, so that the network is made anew.
     case networkNotIsolated = "network-not-isolated"
     /// One of a host's own routes overlaps the range of the nodes' addresses.
     /// - Remedy: [Choose another range](../Users/Services/CheckNetworks.md).
@@ -144,10 +144,6 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// more than 15 minutes.
     /// - Remedy: [Fix the dependency and deploy again, or roll back](../Users/Services/DeployOrder.md).
     case deployHeld = "deploy-held"
-    /// A service that was created before an upgrade has no volume policy, and would move to an empty volume if its node
-    /// failed.
-    /// - Remedy: [Choose a policy](../Users/Services/Volumes.md).
-    case volumePolicyUnset = "volume-policy-unset"
     /// A task did not get data that an earlier task wrote: it has moved to another node, or has got a new unnamed
     /// volume. For the unnamed volumes that a release before 0.11.0 has left, it is only a warning.
     /// - Remedy: [Choose the data to use](../Users/Services/Volumes.md), as the problem's advice shows.
@@ -167,9 +163,6 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A node can't create the folder of a [grant](../Users/Secrets/Grants.md).
     /// - Remedy: Read the error in `conclave grant ps`.
     case grantFolderFailed = "grant-folder-failed"
-    /// Some nodes of a grant run a release that does not support grants.
-    /// - Remedy: [Upgrade those nodes](../Upgrading.md).
-    case grantNeedsUpgrade = "grant-needs-upgrade"
     /// A secret or config expires within 30 days or, if its lifetime is short, is in the last third of it.
     /// - Remedy: [Give it a new value](../Users/Secrets/Rotation.md).
     case valueExpiring = "value-expiring"
@@ -310,10 +303,9 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .critical
         case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
             .nodeUsers, .nodeLacksNetworks, .networkLocal, .networkNotIsolated, .networkRangeOverlaps, .updatePaused,
-            .jobFailed, .grantNeedsUpgrade,
-            .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
+            .jobFailed, .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
-            .unlockKeyUnseen, .volumePolicyUnset, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
+            .unlockKeyUnseen, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
             .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .volumesUnlisted, .diskFilling,
             .packetLoss, .tasksKeepFailing, .imageUnavailable, .jobNotFinishing, .backupFailed, .backupOverdue,
