@@ -16,7 +16,7 @@ DEBUG = Path(__file__).resolve().parents[2] / ".build/debug"
 RELEASE = DEBUG.with_name("release")
 
 # Suites on hosts that boot Debian, and install this build's package.
-BOOTED = ["ClusterUp", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
+BOOTED = ["ClusterUp", "StoppedUpgrade", "Operations", "RecoveryPages", "Package", "WatchdogUnderSystemd"]
 # The suites of --rest: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
 # They begin in this order, so a suite that takes long belongs near the top.
 HEAVY = ["Team", *BOOTED, "ShippedDrivers", "NetworkFaults", "GatewayReplay", "Containers", "Database"]
@@ -68,7 +68,7 @@ MAIN_JOB = ["Article", "NetworkStacks"]
 # Modules and suites that always run with all their seeds and cases.
 THOROUGH = ["Fuzz", *HEAVY]
 # These suites and modules begin first, so that no long one runs alone at the end.
-LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "Releases", "Watchdog", "Problems"]
+LONGEST = [*HEAVY, *MAIN_JOB, "Simulation", "TroubledUpgrade", "Releases", "Watchdog", "Problems"]
 LONGEST += ["Runners", "Leaving", "Planning"]
 # Modules whose tests wait for processes, sockets or timers.
 WAITING = ["Integration", "Runners", "NodeAgent", "Linux", "Managing", "Transport"]
