@@ -3,6 +3,7 @@
 import subprocess
 
 from cluster import TOP, Skipped, booted, expect, within
+from upgrading import current_programs, previous_programs
 
 SOCKET = "--mount type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock"
 # A task of Swarm's needs the whole grace period to stop.
@@ -60,7 +61,7 @@ def swarm_networks():
 
 def swarm_proxies():
     """proxies from before and after the upgrade mount the socket of an engine that is in a swarm"""
-    with booted(flags=["--hold-level", "11"], m1="swarm") as cluster:
+    with booted(programs=previous_programs(), flags=["--hold-level", "11"], m1="swarm") as cluster:
         start_swarm(cluster)
         (cluster.folder / "empty").mkdir()
         cluster.control("image", "traefik", cluster.folder / "empty", "/usr/bin/curl")
@@ -74,9 +75,10 @@ def swarm_proxies():
 
         create("old")
         cluster.await_problem("proxy-blind", "service old has")
+        cluster.use_programs(current_programs())
         cluster.control("daemon", "m1")
         level = "conclave version --format '{{.Server.Level}}'"
-        within(60, "the level rises", lambda: int(cluster.must("m1", level)) < 12)
+        within(60, "the level rises", lambda: int(cluster.must("m1", level)) < 14)
         create("new")
         cluster.await_problem("proxy-blind", "service old has")
         cluster.must("m1", "conclave service update -q --force old")

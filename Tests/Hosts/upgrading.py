@@ -92,6 +92,10 @@ def previous_programs():
     return done.stdout.strip()
 
 
+def current_programs():
+    return Path(os.environ.get("CONCLAVE_BIN", TOP / ".build/debug")).resolve()
+
+
 def ask(cluster, host, command):
     """The objects that a command prints as JSON."""
     return [json.loads(line) for line in cluster.must(host, f"conclave {command} --format json").splitlines()]
@@ -238,7 +242,7 @@ def choose_manager(cluster, remaining):
 def upgrade():
     """three managers and two workers of the previous release are upgraded one by one, under connections and writes"""
     previous = previous_programs()
-    current = Path(os.environ.get("CONCLAVE_BIN", TOP / ".build/debug")).resolve()
+    current = current_programs()
     version = subprocess.check_output([current / "conclaved", "--version"], text=True).split()[1]
     with booted(programs=previous, m1="docker", m2="none", m3="none", w1="podman", w2="none") as cluster:
         deploy_services(cluster)
