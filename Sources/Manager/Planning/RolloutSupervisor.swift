@@ -56,7 +56,15 @@ struct RolloutSupervisor {
     /// What the rollout waits for, after a decision without progress.
     var wait: RolloutWait {
         RolloutWait(
-            sources: sources, services: Set(services), behind: behind, wakeAt: wakeAt, hasSilentNode: hasSilentNode)
+            sources: sources, services: Set(services), behind: behind, wakeAt: wakeAt,
+            isUnsteady: hasSilentNode || hasTimeAhead)
+    }
+
+    /// Whether a monitor time was not counted from its start, since another clock had noted that as being in the future.
+    private var hasTimeAhead: Bool {
+        func isAhead(_ task: StoredTask) -> Bool { view.isAhead(task.status(observed: view.observed[task.id]).since) }
+        return rollout.batches.contains { view.isAhead($0.settled) }
+            || slots.contains { $0.affected.contains { isAhead($0.value) } }
     }
 
     /// - Parameter created: the tasks that the same plan creates.

@@ -13,8 +13,9 @@ struct RolloutWait: Sendable {
     /// The tasks that have not confirmed the new versions, and so keep the rollout waiting.
     var behind: Set<TaskID>
     let wakeAt: Timestamp?
-    /// Whether the decision depended on a silent node, whose return changes no task.
-    let hasSilentNode: Bool
+    /// Whether the decision may change although no task does: a silent node returns, or the clock catches up with a time
+    /// that was ahead of it.
+    let isUnsteady: Bool
     /// Whether a plan has relied on this wait instead of asking the supervisor.
     var isReused = false
 
@@ -22,7 +23,7 @@ struct RolloutWait: Sendable {
     /// unchanged.
     mutating func lasts(after changedTasks: Set<TaskID>, _ view: PlanView) -> Bool {
         if let wakeAt, wakeAt <= view.time { return false }
-        if hasSilentNode { return false }
+        if isUnsteady { return false }
         var isAffected = false
         for id in changedTasks {
             guard let task = view.store.sharedTask(id), services.contains(task.value.serviceID) else { continue }
