@@ -30,20 +30,6 @@ import Wire
         #expect(bench.dispatcher.trace.deliveries.map(\.node) == [bench.one])
     }
 
-    @Test(arguments: [(FeatureLevel.previous, UInt32(11)), (FeatureLevel.own, UInt32(14))])
-    func `the previous release is told by the first level that a task sees the engine's swarm`(
-        nodeLevel: UInt32, sentLevel: UInt32
-    ) throws {
-        var bench = Bench()
-        var node = try #require(bench.store.node(bench.one))
-        node.description = NodeDescription { $0.level = nodeLevel }
-        bench.store.transact(bench.context) { $0.put(node, spec: false) }
-        bench.change(bench.addTask(1, on: bench.one, uses: false)) { ($0.firstLevel, $0.seesEngineSwarm) = (14, true) }
-        let sent = bench.register(bench.one, 1).1.assignments.flatMap(\.changes)
-        let levels = sent.compactMap { if case .task(let task)? = $0.thing { task.firstLevel } else { nil } }
-        #expect(levels == [sentLevel])
-    }
-
     @Test func `a node without a task that names the secret is never sent it`() {
         var bench = Bench()
         _ = bench.addTask(1, on: bench.one, uses: false)

@@ -77,7 +77,7 @@ struct OutdatedPeerTests {
     @Test func `a locked manager refuses to start beside an outdated one too`() throws {
         let cluster = try TestCluster("outdated")
         defer { cluster.tearDown() }
-        try cluster.form(managers: ["m1", "m2"], options: ["--autolock"])
+        try cluster.form(managers: ["m1", "m2", "m3"], options: ["--autolock"])
         try cluster.waitLockStored()
         cluster.stop("m1")
         let file = cluster.state("m1").appending(path: "identity")
@@ -108,10 +108,10 @@ struct OutdatedPeerTests {
         cluster.stop(node)
         var dialler = try Dialler(state: cluster.state(node).path, port: try port(of: "m1", cluster))
         dialler.level = FeatureLevel.previous - 1
-        #expect(try dialler.firstAnswer() == [.goodbye])
+        #expect(try dialler.firstAnswer(to: .ping) == [.goodbye])
         try cluster.waitUntil("the log has the steps") { cluster.log("m1").contains(advice) }
         dialler.level = FeatureLevel.previous
-        #expect(try dialler.firstAnswer().contains(.goodbye) == false)
+        #expect(try dialler.firstAnswer(to: .ping).contains(.goodbye) == false)
     }
 
     @Test(arguments: [(UInt32(0), false), (FeatureLevel.previous - 1, true), (FeatureLevel.previous, false)])
@@ -122,14 +122,13 @@ struct OutdatedPeerTests {
         let welcome = Welcome { $0.parameters = LinkParameters { $0.level = level } }
         let script = """
             import socket, struct, sys
-            def frame(kind, body): return struct.pack("<IHBBI", len(body), kind, 0, 0, 0) + body
-            line = socket.socket(socket.AF_UNIX); line.connect(sys.argv[1])
-            line.sendall(frame(1, sys.stdin.buffer.read()) + frame(3, b""))
-            reader = line.makefile("rb")
-            for _ in ("welcome", "pong or goodbye"): print(reader.read(int.from_bytes(reader.read(12)[:4], "little")))
+            line = socket.socket(socket.AF_UNIX); line.connect(sys.argv[1]); body = sys.stdin.buffer.read()
+            line.sendall(struct.pack("<IHBBI", len(body), 1, 0, 0, 0) + body); line.shutdown(socket.SHUT_WR)
+            print(line.makefile("rb").read())
             """
         let body = Data(welcome.encoded().array)
         let answer = try run("/usr/bin/python3", ["-c", script, cluster.socket("m1")], input: body)
-        #expect(answer.code == 0 && answer.output.contains("install the cluster") == isRefused, "\(answer.all)")
+        #expect(answer.code == 0, "\(answer.all)")
+        #expect(answer.output.contains("install the cluster") == isRefused, "\(answer.all)")
     }
 }

@@ -130,6 +130,6 @@ struct ReleasesTests {
         // The times of a rotation are kept since level 12, and the report must not guess earlier ones.
         let times = try cluster.conclave(
             "m1", "secret", "report", "--format", "{{.Name}} {{.Verified}} {{.Opened}} {{.Retired}}")
-        #expect(times.lines.contains("db unknown unknown unknown") == (state.level < 12), "\(times.all)")
+        #expect(times.lines.contains("key unknown unknown unknown") == (state.level < 12), "\(times.all)")
     }
 }

@@ -60,7 +60,8 @@ struct TroubledUpgradeTests {
 
         try cluster.start(dead)
         try frozen.waitForLevel(FeatureLevel.own, on: FrozenCluster.managers)
-        try frozen.waitForValues(state.values, on: dead)
+        // In the state of level 1, that manager is drained.
+        if state.level > 1 { try frozen.waitForValues(state.values, on: dead) }
         // Followers compare their state hash with the leader's at each heartbeat, and would have halted.
         for node in FrozenCluster.managers {
             let configs = try cluster.conclave(node, "config", "ls", "--stale", "--format", "{{.Name}}").lines

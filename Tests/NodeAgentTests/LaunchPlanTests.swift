@@ -37,7 +37,7 @@ struct LaunchPlanTests {
         #expect(earlier.keepsSwarm && !earlier.usesEngineLogs)
         task.firstLevel = 14
         #expect(try !plan.launch(of: task, as: user, folders: nil).keepsSwarm)
-        task.seesEngineSwarm = true
+        task.firstLevel = EarlierRules.lastLevelThatSeesEngineSwarm
         let migrated = try plan.launch(of: task, as: user, folders: nil)
         #expect(migrated.keepsSwarm && migrated.usesEngineLogs)
     }

@@ -40,8 +40,8 @@ struct EarlierServiceTests {
         world.settle()
         let next = try #require(world.running.first)
         #expect(next.id != tasks[0].id)
-        #expect(!next.earlier.hasOtherDefaults)
-        #expect(next.seesEngineSwarm == (level < 12))
+        #expect(!next.earlier.ignoresEngineLogs)
+        #expect(next.earlier.seesEngineSwarm == (level < 12))
     }
 
     @Test(arguments: [(UInt32(10), "data"), (11, "/srv/data")], [false, true])

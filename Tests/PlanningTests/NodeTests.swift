@@ -169,7 +169,7 @@ import Wire
         world.settle(5)
         world.update(World.spec(replicas: 2))
         world.settle(30)
-        #expect(world.store.allTasks.filter(\.isPlaced).map(\.slot).sorted() == [1, 3])
+        #expect(world.store.allTasks.filter(\.isActive).map(\.slot).sorted() == [1, 3])
         #expect(world.maxInOnePosition == 1)
     }
 }

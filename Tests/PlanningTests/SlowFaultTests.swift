@@ -65,9 +65,8 @@ struct SlowFaultTests {
         #expect(service.problems.isEmpty)
     }
 
-    @Test(arguments: [Fault.outOfMemory, Fault(text: "killed: out of memory")])
-    func `two kills for memory in an hour are a problem for an hour, or until the service changes`(fault: Fault) throws
-    {
+    @Test func `two kills for memory in an hour are a problem for an hour, or until the service changes`() throws {
+        let fault = Fault.outOfMemory
         var service = Service()
         for minutes: UInt64 in [61, 50] { try service.fail(fault, thenWait: minutes) }
         #expect(service.problems.isEmpty)

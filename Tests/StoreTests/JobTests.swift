@@ -178,8 +178,9 @@ extension StoreFixture {
     @Test func `a spec of an earlier level stays as it is until it is put again`() throws {
         var fixture = StoreFixture(clustered: false)
         fixture.run(.bootstrap(.formerFounder))
-        #expect(try fixture.put(fixture.labelled()).isEmpty)
-        fixture.run(.raiseLevel(RaiseLevel { $0.level = 7 }))
+        let earlier = CreateService { ($0.id, $0.spec) = (ServiceID(high: 7, low: 0), fixture.labelled()) }
+        #expect(fixture.run(.createService(earlier)).failure == nil)
+        fixture.run(.raiseLevel(RaiseLevel { $0.level = FeatureLevel.previous }))
         try fixture.edit { $0.replicated?.replicas = 1 }
         #expect(fixture.held == fixture.labelled(replicas: 1))
         try fixture.put(fixture.labelled(["skip-running": "true"]))

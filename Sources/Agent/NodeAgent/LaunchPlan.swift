@@ -73,12 +73,12 @@ struct LaunchPlan: Sendable {
             var keeping = VolumeKeeping()
             keeping.hasPeers = task.hasPeers
             keeping.places = task.places
-            keeping.handsOnAll = !task.earlier.dropsDisposableVolumes
+            keeping.handsOnAll = true
             keeping.rules = task.volumeRules
             launch.keeping = keeping
         }
         launch.usesEngineLogs = !task.earlier.ignoresEngineLogs && launch.spec.logging == nil
-        launch.keepsSwarm = task.seesEngineSwarm || task.earlier.seesEngineSwarm
+        launch.keepsSwarm = task.earlier.seesEngineSwarm
         launch.secretsDirectory = folders?.secrets
         launch.configsDirectory = folders?.configs
         launch.stateDirectory = options.folder(of: task.id)

@@ -153,7 +153,10 @@ public final class ClusterClient {
     private func refuseOldCluster(before request: Request) throws(Failure) {
         var isDone = false
         var refusal: Failure?
-        connection.refuseOldCluster(before: request) { (isDone, refusal) = (true, $0) }
+        connection.refuseOldCluster(before: request) {
+            refusal = $0
+            isDone = true
+        }
         guard isDone || loop.run(until: { isDone }, limit: answerTimeout) else { throw Self.unanswered }
         if let refusal { throw refusal }
     }

@@ -17,7 +17,7 @@ package protocol UnnamedVolumeKeeper: AnyObject {
 package struct VolumeKeeping: Equatable, Sendable {
     /// Whether the service has other replicas. Then a new volume outlives the task only below one of `places`.
     package var hasPeers = false
-    /// Whether the disposable ones that lie below no place go to the next task of the same image.
+    /// Whether the disposable ones that lie below no place go to the next task of the same image, as a replica's do.
     package var handsOnAll = false
     /// The task's own places, as they were just before its start.
     package var places: [PlaceFacts] = []

@@ -44,8 +44,6 @@ struct AssignmentPlan {
     /// A file is in its node's memory up to four times: sealed, opened, and in two generations. An eighth of the memory
     /// for files thus leaves half to programs.
     private static let shareOfMemory: UInt64 = 8
-    /// The previous release does not know `seesEngineSwarm`, and gives that view only to a task of this level or below.
-    private static let levelThatSeesEngineSwarm: UInt32 = 11
 
     /// - Parameters:
     ///   - observed: the tasks that their nodes have reported.
@@ -168,9 +166,6 @@ struct AssignmentPlan {
         var given = withSpec ? task : task.withoutSpec
         given.hasPeers = traits.hasPeers
         given.volumeRules = store.taskPlaces.volumeRules(of: task, traits)
-        if task.seesEngineSwarm, store.sharedNode(node)?.value.description?.level == FeatureLevel.previous {
-            given.firstLevel = Self.levelThatSeesEngineSwarm
-        }
         tasks.append(.task(given))
     }
 

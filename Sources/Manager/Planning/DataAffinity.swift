@@ -33,7 +33,7 @@ struct DataAffinity {
     /// Prefers the node on which a single replica last had an unnamed volume, since the next task there takes that
     /// volume over.
     mutating func addUnnamedVolumes(of service: Service, in store: ReplicatedStore) {
-        guard service.kind == .service, service.hasOneReplica, !service.earlier.dropsDisposableVolumes else { return }
+        guard service.kind == .service, service.hasOneReplica else { return }
         let latest = store.reportedVolumes(of: service).filter(\.parent.isEmpty).max { $0.lastUse < $1.lastUse }
         if let holder = latest?.holder { preferred.append(holder.nodeID) }
     }

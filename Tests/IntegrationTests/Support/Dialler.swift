@@ -130,12 +130,12 @@ struct Dialler {
     }
 
     /// Asks for a session, and returns whether the manager demands a renewal instead.
-    func mustRenew() throws -> Bool { try firstAnswer() == [.renewalDue] }
+    func mustRenew() throws -> Bool { try firstAnswer(to: .register) == [.renewalDue] }
 
-    /// Asks for a session, and returns the types of the first frames that come back.
-    func firstAnswer() throws -> [FrameType] {
+    /// Sends an empty message, and returns the types of the first frames that come back.
+    func firstAnswer(to type: FrameType) throws -> [FrameType] {
         var multiplexer = Multiplexer(.dialler, lane: .control, frameBytes: Limits.frameBytes, at: .zero)
-        let answer = try exchange(.register, Register().encoded(), cut: .max).answer
+        let answer = try exchange(type, Bytes(), cut: .max).answer
         return try multiplexer.receiveBytes(answer, at: .zero).map(\.type)
     }
 

@@ -80,8 +80,7 @@ enum TaskRules {
         task.meta = nil
         task.serviceName = service.name
         task.userBase = service.userBase
-        task.firstLevel = service.firstLevel
-        task.seesEngineSwarm = service.seesEngineSwarm
+        task.firstLevel = service.seesEngineSwarm ? EarlierRules.lastLevelThatSeesEngineSwarm : service.firstLevel
         task.userOrdinal = service.userOrdinal
         task.nodeID = .none
         task.frozen = []

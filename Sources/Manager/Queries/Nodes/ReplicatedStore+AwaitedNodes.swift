@@ -17,9 +17,12 @@ extension ReplicatedStore {
     /// The name of a task's node if the task may be writing data there, while the managers refuse that node for its old
     /// release. Such a node is most likely alive, and has not said which unnamed volumes its tasks have.
     package func refusedNode(ofWriter task: StoredTask) -> String? {
-        guard task.state == .orphaned, sharedNode(task.nodeID)?.value.isOutdated == true else { return nil }
+        // The plan that orphans a task also places its successor, so the task may not be marked yet.
+        guard !task.hasEnded || task.state == .orphaned, let node = sharedNode(task.nodeID), node.value.isOutdated,
+            node.value.status?.state == .down, !node.value.isLost
+        else { return nil }
         let writesToMount = task.spec?.program?.mounts.contains { $0.type != .tmpfs && !$0.readOnly } == true
-        return writesToMount || service(task.serviceID)?.mayHaveKeptVolumes == true ? silentNode(of: task) : nil
+        return writesToMount || service(task.serviceID)?.mayHaveKeptVolumes == true ? node.value.name : nil
     }
 
     /// What a restore or a recovery tells its operator; empty: no task can have to wait for another node.

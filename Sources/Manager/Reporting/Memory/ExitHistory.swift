@@ -46,8 +46,8 @@ package struct ExitHistory {
     /// Counts a task that has just ended.
     package mutating func noteEnd(of task: StoredTask, _ store: ReplicatedStore, at now: Moment, time: Timestamp) {
         if task.interruptsQuickExits { records[task.serviceID]?.runs[task.position] = nil }
-        guard task.isQuickExit, !task.earlier.ignoresQuickExits,
-            let service = store.service(task.serviceID), service.restartsByDefault, service.isRun(by: task, task.status)
+        guard task.isQuickExit, let service = store.service(task.serviceID), !service.earlier.ignoresQuickExits,
+            service.restartsByDefault, service.isRun(by: task, task.status)
         else { return }
         let revision = service.meta?.specRevision ?? .zero
         if records[service.id]?.revision != revision { records[service.id] = Record(revision: revision) }

@@ -16,7 +16,7 @@ extension Service {
 }
 
 extension StoredTask {
-    /// The old rules that the task keeps because of the `firstLevel` which it has copied from its service.
+    /// The old rules that the task keeps because of its `firstLevel`.
     package var earlier: EarlierRules { EarlierRules(level: firstLevel) }
 }
 

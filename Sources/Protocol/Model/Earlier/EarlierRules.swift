@@ -182,10 +182,10 @@ extension EarlierRules {
     @inlinable package var movesOnlyRecordedHomes: Bool { level < 12 }
     /// A container outside the cluster that wrote to a place did not hold back a service's first start.
     @inlinable package var ignoresForeignWriters: Bool { level < 12 }
-    /// A task did not hand its disposable volumes on, so its successor had no reason to stay on its node.
-    @inlinable package var dropsDisposableVolumes: Bool { level < 12 }
     /// On an engine that is in a swarm, a task saw that swarm instead of its gateway.
     @inlinable package var seesEngineSwarm: Bool { level < 12 }
+    /// For the tasks of a service that keeps this view. Of all that a node reads from a task's level, only the view is old.
+    package static let lastLevelThatSeesEngineSwarm: UInt32 = 11
     /// A deploy ran a migration again only if it had failed for good.
     @inlinable package var repeatsOnlyFailedMigrations: Bool { level < 12 }
     /// The record of a deploy lacked the services that it had pruned, so no rollback restored them.

@@ -118,10 +118,8 @@ public struct StoredTask: Message {
     public var renewed = Index.zero
     /// How long the task goes on serving once it is asked to stop, for proxies that poll. Level 9.
     public var drainMilliseconds: UInt64 = 0
-    /// Copied from the service.
+    /// The level with whose defaults its node starts it: the service's, or 11 if that `seesEngineSwarm`.
     public var firstLevel: UInt32 = 0
-    /// Copied from the service. Level 14.
-    public var seesEngineSwarm = false
     /// Other services await its completion, as for a migration. Level 12.
     public var isStep = false
     /// It had left its position when its stopped stack was started. Level 13.
@@ -203,7 +201,6 @@ public struct StoredTask: Message {
         try coder.strings(39, "pinned_names", &pinnedNames)
         try coder.message(40, "handover", &_handover)
         try coder.bool(42, "precedes_start", &precedesStart)
-        try coder.bool(43, "sees_engine_swarm", &seesEngineSwarm)
         try coder.unknown(&unknown)
     }
 }

@@ -14,7 +14,6 @@ package struct LevelUse {
     private static let otherReaders: Set = [
         // A service keeps the rules of its `firstLevel`, and so do its tasks.
         "Sources/Agent/NodeAgent/LaunchPlan.swift",
-        "Sources/Manager/Planning/DataAffinity.swift",
         "Sources/Manager/Reporting/Memory/ExitHistory.swift",
         // A snapshot of an old store is written in the format of its level.
         "Sources/Manager/RaftLog/SnapshotWriter.swift",
