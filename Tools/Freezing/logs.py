@@ -48,18 +48,6 @@ PATCHES = [
         "    static func main() {\n",
         '    static func main() {\n        if CommandLine.arguments.contains("--digest") { return Digester.run() }\n',
     ),
-    # With --first-level N, all managers hold that level until their first restart.
-    (f"{SIMULATOR}/Main.swift", '"--days": 365,', '"--days": 365, "--first-level": 0,'),
-    (
-        "Sources/Simulation/Simulator/Cluster/ClusterSimulation.swift",
-        "        if world.pick([false, true]) { for manager in managers",
-        '        if world.pick([false, true]) || CommandLine.arguments.contains("--first-level") { for manager in managers',
-    ),
-    (
-        "Sources/Simulation/Simulator/Cluster/SimulatedNode.swift",
-        "settings.heldLevel = FeatureLevel.lowest",
-        'settings.heldLevel = UInt32(CommandLine.arguments.drop { $0 != "--first-level" }.dropFirst().first ?? "3")!',
-    ),
 ]
 PRINTED_ENTRY = re.compile(r"recorded (\d+) (\d+) (\d+) ([0-9a-f]+)$")
 # Random bytes that would be most of a recording's size: the field numbers that lead there from an entry, and the length
@@ -92,9 +80,6 @@ SCENARIOS = {
     "volumes": "",
     "years": "--episodes 3",
 }
-# These scenarios are also recorded from each earlier level on, with seeds of their own.
-UPGRADED_SCENARIOS = ["cluster", "rollouts"]
-EARLIER_LEVELS = range(3, 13)
 # Their stories reach rules that no scenario does.
 UNIT_TESTS = ["Store", "Planning", "ClientAPI", "Dispatching", "KeyManagement", "Membership"]
 
@@ -250,11 +235,6 @@ def record(checkout: Path, folder: Path) -> None:
     for name, arguments in SCENARIOS.items():
         if f'"--{name}"' in options:
             commands[name] = ([".build/debug/simulate", f"--{name}", *arguments.split()], SCENARIO_BOUNDS)
-    for name in UPGRADED_SCENARIOS:
-        for level in EARLIER_LEVELS:
-            # Level 3 is the furthest from today's rules.
-            seeds = ["--seed", str(10 * level), "--seeds", "3" if level == 3 else "1", "--first-level", str(level)]
-            commands[f"{name}-from-level-{level}"] = ([*commands[name][0], *seeds], SCENARIO_BOUNDS)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         runs = [
             pool.submit(record_command, checkout, command, bounds, folder / f"{name}.xz")
