@@ -154,14 +154,17 @@ struct StoppedUpgradeTests {
 
     /// Follows the command's advice.
     private func goBack(_ hosts: BootedHosts) throws {
+        try hosts.must(1, "conclave service update --force web")
         for host in 1...4 {
             try hosts.must(
                 host,
-                "systemctl stop conclaved && find /var/lib/conclave -mindepth 1 -delete && cp -a \(copy)/. /var/lib/conclave"
+                "dpkg --remove conclave && find /var/lib/conclave -mindepth 1 -delete && cp -a \(copy)/. /var/lib/conclave"
             )
         }
         try describe(hosts, package: earlierPackage)
-        #expect(try hosts.must(0, upgrade).contains("The cluster is healthy"))
+        #expect(try hosts.must(0, "conclave cluster up hosts.yaml").contains("The cluster is healthy"))
+        for host in 1...4 { try hosts.waitFor(host, "[ $(pgrep --count --exact --full 'sleep 4242') = 1 ]") }
+        #expect(try runningTasks(hosts).allSatisfy { $0.hasSuffix(" s3\n") })
         #expect(try hosts.must(1, "conclave secret ls --format '{{.Name}}'") == "db\n")
     }
 }

@@ -70,6 +70,6 @@ package struct OldClusterCheck {
             .unimplemented, "this cluster is too old for this version of Conclave",
             why: "it works at \(actual), and this version needs level \(FeatureLevel.previous)",
             try: "conclave cluster up --upgrade, or use the programs of the cluster's own release; "
-                + "the manual's page Upgrading.md has the steps")
+                + "the manual's page EarlierReleases.md has the steps")
     }
 }

@@ -52,14 +52,15 @@ extension StoppedUpgrade {
         guard !lines.isEmpty else { return "" }
         let earliest =
             survey.nodes.contains { $0.state.installation.copies.contains { $0.hasSuffix("copy-of-0.1.0") } }
-            ? " For 0.1.0, remove the package, and rename the *.0.1.0 in /usr/local/bin and /etc/systemd/system back."
+            ? " For 0.1.0, rename the *.0.1.0 in /usr/local/bin and /etc/systemd/system back."
             : ""
         return """
             These copies of the state directories hold the cluster's keys. Delete them once the upgrade has proved good:
 
             \(lines.joined())
-            To go back, and lose all changes since: stop conclaved on every host, replace the files of each state \
-            directory with those of its latest copy of the earlier version, and only then install that version.\(earliest)
+            To go back, and lose all changes since: remove the package on every host, which ends the tasks that the copies \
+            don't know. Then replace the files of each state directory with those of its latest copy of the earlier \
+            version, and install that version.\(earliest)
 
             """
     }

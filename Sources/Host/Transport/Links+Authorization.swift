@@ -114,7 +114,9 @@ extension Links {
         peer.access = admission.access
         peer.isProvisional = admission.isProvisional
         peer.node = verdict.certified?.nodeID ?? .none
+        outdatedManagers.remove(peer.node)
         if peer.parameters.isOfOutdatedNode {
+            if admission.role == .manager { outdatedManagers.insert(peer.node) }
             let name = shownName(of: peer.node)
             peer.access = .goodbye(
                 admission.role == .manager

@@ -66,6 +66,8 @@ package final class Links: LinkAuthority {
     private var dialling: Set<NodeID> = []
     /// Why the last attempt to dial a manager failed, for people; forgotten when a channel to it opens.
     package private(set) var dialFailures: [NodeID: String] = [:]
+    /// The managers that were refused for their old release when they last answered.
+    package internal(set) var outdatedManagers: Set<NodeID> = []
     /// When a dial to each address last failed; forgotten when one succeeds.
     package private(set) var failedAddresses: [String: Moment] = [:]
     /// The wall clock that each admitted node last reported, and when.
@@ -189,6 +191,7 @@ package final class Links: LinkAuthority {
             case .failure(let error):
                 logger.debug("\(node.short) can't be reached: \(error)")
                 if !isBulk { dialFailures[node] = "\(target) can't be reached: \(error.detail)" }
+                outdatedManagers.remove(node)
                 done(false)
             case .success(let connection):
                 let (epoch, ticketKey) = ticket(for: node)

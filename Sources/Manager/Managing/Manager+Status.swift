@@ -122,6 +122,11 @@ extension Manager {
             }
             shown.address = claimedAddress(of: known.nodeID) ?? shown.address
             guard !shown.reachable else { return shown }
+            guard !links.outdatedManagers.contains(known.nodeID) else {
+                let refusal = Failure.outdatedManagers([known.shownName])
+                shown.need = "\(refusal.message); try: \(refusal.advice)"
+                return shown
+            }
             shown.need =
                 unlocking.isLocked(known.nodeID, at: now)
                 ? "it is locked: run conclave swarm unlock on it"

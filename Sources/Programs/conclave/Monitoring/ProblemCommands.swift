@@ -30,9 +30,10 @@ enum ProblemCommands {
     ) { session throws(Failure) in
         let (status, note) = try StatusCommands.fetchStatus(session)
         try session.parsed.has("accepted") ? showAcceptances(of: status, session) : showProblems(of: status, session)
-        if let tooOld = try StatusCommands.oldClusterNote(for: status, session) { session.reportFailure(tooOld) }
-        if let note { session.reportFailure(note) }
-        return note?.code.exitCode ?? 0
+        // The list of an old cluster may be incomplete, so a script must not take an empty one for good news.
+        let tooOld = try StatusCommands.oldClusterNote(for: status, session)
+        for failure in [tooOld, note].compactMap(\.self) { session.reportFailure(failure) }
+        return (note ?? tooOld)?.code.exitCode ?? 0
     }
 
     private static let accept: Verb = Verb(
