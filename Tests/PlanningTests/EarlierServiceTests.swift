@@ -59,6 +59,27 @@ struct EarlierServiceTests {
         #expect(world.nodeNumbers == [2])
     }
 
+    @Test(arguments: ["data", "/srv/data"], [false, true])
+    func `a task whose node is late after the upgrade gets no successor, although its data has no home yet`(
+        source: String, isRaised: Bool
+    ) throws {
+        var world = World(engines: 2, level: 10)
+        world.create(World.database(source))
+        var task = StoredTask { ($0.id, $0.serviceID, $0.slot) = (TaskID(high: 9, low: 9), World.service, 1) }
+        task.serviceRevision = try #require(world.store.service(World.service)?.meta?.specRevision)
+        let placing = TaskChange { ($0.id, $0.create, $0.nodeID) = (task.id, task, World.node(2)) }
+        world.run(.changeTasks(ChangeTasks { $0.changes = [placing] }))
+        world.run(.raiseLevel(RaiseLevel { $0.level = isRaised ? 14 : 13 }))
+        try #require(world.store.task(task.id)?.nodeID == World.node(2) && world.store.volumeHomes.count == 0)
+
+        world.set(2, .down)
+        world.settle(200)
+        #expect(world.nodeNumbers == [] && world.waitingReason.contains("on node n2, which is down; bring it back"))
+        #expect(world.declareLost("n2").failure == nil)
+        world.settle(200)
+        #expect(world.nodeNumbers == [1])
+    }
+
     @Test func `an earlier service that has chosen to move still does`() {
         var spec = World.database()
         spec.labels[VolumePolicy.label] = "move"

@@ -30,10 +30,10 @@ extension PlanView {
 
 extension Orchestrator {
     /// Whether an ended task must stay in the store, as the only record that its program may still run: the successors
-    /// of a migration and of a refused node's task wait for that, and so do the next keys of a signing key.
+    /// of a migration and of an unseen writer wait for that, and so do the next keys of a signing key.
     mutating func keepsRecord(of task: StoredTask) -> Bool {
         if task.isStep, view.store.silentNode(of: task) != nil { return true }
-        if view.store.refusedNode(ofWriter: task) != nil { return true }
+        if view.store.unseenWriter(task) != nil { return true }
         guard view.store.signingKeys.isOrphanWithKey(task) else { return false }
         guard let end = view.stopEnd(ofOrphan: task) else { return view.store.mayRunOnDownNode(task) }
         plan.wake(at: end)

@@ -53,7 +53,11 @@ struct Scheduler {
         if task.isStep, let fault = silentRun(before: task) {
             return explainPending(Obstacle(fault: fault), task, &plan)
         }
-        if let fault = refusedWriter(before: task) { return explainPending(Obstacle(fault: fault), task, &plan) }
+        if task.slot > 0, let last = slots(of: task).lastPlaced[task.slot],
+            let fault = view.store.unseenWriter(last.value)
+        {
+            return explainPending(Obstacle(fault: fault), task, &plan)
+        }
         var affinity = findAffinity(of: task, service)
         if case .unknown(let fault) = affinity.demand { return awaitReports(fault, task, &plan) }
         if service != nil, let node = provenNode(for: task) { affinity.preferNode(node) }
@@ -144,18 +148,6 @@ struct Scheduler {
             .nodeSilent,
             text: "its earlier run may go on, on node \(node), which is silent; bring that back, or run it again "
                 + "elsewhere: conclave node lost \(node)")
-    }
-
-    /// The reason why a task must wait, if its predecessor has data and runs on, on a node that is refused for its old
-    /// release. No policy lets it move: the upgrade, not a failure, has cut that node off (M12).
-    private mutating func refusedWriter(before task: StoredTask) -> Fault? {
-        guard task.slot > 0, let last = slots(of: task).lastPlaced[task.slot]?.value,
-            let node = view.store.refusedNode(ofWriter: last)
-        else { return nil }
-        return Fault(
-            .nodeSilent,
-            text: "its earlier task may still run with its data, on node \(node), whose release is too old for the "
-                + "managers; upgrade conclaved there, or if that host is gone: conclave node lost \(node)")
     }
 
     /// Lets a task wait for the nodes' reports about its data. Those usually come within a second, so the task's status

@@ -1,4 +1,5 @@
 import Model
+import SharedRules
 import Store
 
 // Names the nodes that a task with data may have to wait for. A node that is silent may still run the task, or hold
@@ -14,15 +15,31 @@ extension ReplicatedStore {
         return task.hasEnded && status.since > task.status?.since ?? .zero ? nil : node.name
     }
 
-    /// The name of a task's node if the task may be writing data there, while the managers refuse that node for its old
-    /// release. Such a node is most likely alive, and has not said which unnamed volumes its tasks have.
-    package func refusedNode(ofWriter task: StoredTask) -> String? {
+    /// Why a task's successor must wait, if the task may be writing data on a node that is down, and an upgrade has left
+    /// the usual rules without their facts (M12). `nil`: those rules decide.
+    ///
+    /// A node that is refused for its old release is most likely alive, and has not said which unnamed volumes its tasks
+    /// have. And the tasks of an old cluster have no homes until their nodes have reported to a new leader.
+    package func unseenWriter(_ task: StoredTask) -> Fault? {
         // The plan that orphans a task also places its successor, so the task may not be marked yet.
-        guard !task.hasEnded || task.state == .orphaned, let node = sharedNode(task.nodeID), node.value.isOutdated,
-            node.value.status?.state == .down, !node.value.isLost
+        guard !task.hasEnded || task.state == .orphaned, let node = sharedNode(task.nodeID),
+            node.value.status?.state == .down, !node.value.isLost, let service = service(task.serviceID)
         else { return nil }
-        let writesToMount = task.spec?.program?.mounts.contains { $0.type != .tmpfs && !$0.readOnly } == true
-        return writesToMount || service(task.serviceID)?.mayHaveKeptVolumes == true ? node.value.name : nil
+        let name = node.value.name
+        let remedy: String
+        if node.value.isOutdated {
+            let writesToMount = task.spec?.program?.mounts.contains { $0.type != .tmpfs && !$0.readOnly } == true
+            guard writesToMount || service.mayHaveKeptVolumes else { return nil }
+            remedy = "whose release is too old for the managers; upgrade conclaved there"
+        } else {
+            let places = service.waitsForData ? dataPlaces.data(of: task, service).ownPlaces : []
+            guard places.contains(where: { volumeHomes.rows(under: $0).isEmpty }) else { return nil }
+            remedy = "which is down; bring it back"
+        }
+        return Fault(
+            .nodeSilent,
+            text: "its earlier task may still run with its data, on node \(name), \(remedy), or if that host is gone: "
+                + "conclave node lost \(name)")
     }
 
     /// What a restore or a recovery tells its operator; empty: no task can have to wait for another node.
