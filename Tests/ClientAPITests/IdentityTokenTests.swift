@@ -127,7 +127,7 @@ import Wire
 
     @Test func `a driver's token names its secret, and only the signing driver gets the key`() throws {
         try team.must(.login(audience: "vault"))
-        let run = try #require(dueRuns().first { $0.secret.name == "shop_db" })
+        let run = try #require(team.dueRuns.first { $0.secret.name == "shop_db" })
         let claims = try #require(Self.claims(in: run.loginToken?.environment ?? []))
         #expect(claims["sub"]?.string?.hasSuffix(":secret:shop:shop_db:\(run.secret.id)") == true)
         #expect(claims["service"] == nil && claims["exp"]?.integer == claims["iat"]?.integer.map { $0 + 600 })
@@ -141,7 +141,7 @@ import Wire
         #expect(team.problems(.tokenNotRenewed).isEmpty)
         manager.advance(by: .seconds(200))
         #expect(team.problems(.tokenNotRenewed).first?.sentence.hasSuffix("no leader has renewed it") == true)
-        var failed = try #require(dueRuns().first { $0.call.program == .obtain }).rotationResult()
+        var failed = try #require(team.dueRuns.first { $0.call.program == .obtain }).rotationResult()
         failed.fault = "openssl is missing"
         manager.commit(.rotationResult(failed))
         #expect(team.problems(.tokenNotRenewed).first?.sentence.hasSuffix("openssl is missing") == true)
@@ -182,7 +182,7 @@ import Wire
         try publish(["key-1", "key-2"])
         #expect(try states() == ["key-2 signing", "key-1 former"] && publishedKeys() == ["key-2", "key-1"])
         #expect(try team.store.findSecret(issuer).versions.map(\.number) == [2])
-        #expect(dueRuns().contains { $0.environment().contains("\(IdentityContract.keyID)=key-2") })
+        #expect(team.dueRuns.contains { $0.environment().contains("\(IdentityContract.keyID)=key-2") })
         #expect(team.problems(.issuerUnpublished).isEmpty)
 
         manager.advance(by: .seconds(167 * 3600))
@@ -243,7 +243,7 @@ import Wire
     @Test func `the key goes to nothing, and bad settings are refused`() throws {
         let reader = Team.spec { $0.task?.program?.secrets = [.named(issuer)] }
         #expect(team.refusal(.service(reader), as: nil)?.why == "it holds the key that signs identity tokens")
-        #expect(dueRuns().map(\.getsValue) == [false])
+        #expect(team.dueRuns.map(\.getsValue) == [false])
         for url in [
             "", "https://", "http://id.example", "https://id.example/", "https://a:b@id.example", "https://a?b",
         ] {
@@ -283,18 +283,9 @@ import Wire
         return team.store.service(service.id).flatMap(order.reason(toHold:))?.fault?.text
     }
 
-    private func dueRuns() -> [HookRun] {
-        var pacer = HookPacer()
-        return pacer.step(.tick, store: team.store, at: manager.now, time: manager.wallClock)
-    }
-
     private static func claims(in environment: [String]) -> JSON? {
         let prefix = "\(IdentityContract.claims)="
         return environment.first { $0.hasPrefix(prefix) }.flatMap { try? JSON.read(String($0.dropFirst(prefix.count))) }
-    }
-
-    private static func files(_ texts: [String: String]) -> DriverOutput.Files {
-        texts.mapValues { SecretBox(SecretBytes(copying: Bytes(utf8: $0))) }
     }
 
     /// Ends each `obtain` that is due, as the shipped drivers would.
@@ -302,20 +293,7 @@ import Wire
     /// - Returns: the claims that were signed for services.
     @discardableResult
     private func runDrivers() throws -> [JSON] {
-        try dueRuns().filter { $0.call.program == .obtain }.compactMap { run in
-            var texts = ["output/value": "value"]
-            if run.secret.isTokenIssuer {
-                texts["output/handle"] = "key-\(run.call.version)"
-                texts["output/roots"] = #"{"kid":"key-\#(run.call.version)"}"#
-            }
-            let output = try DriverOutput(Self.files(texts), fields: [], start: manager.wallClock, hiding: [])
-            let envelope = Bytes(utf8: "envelope \(team.store.index)")
-            var result = run.rotationResult(output)
-            result.sizes = [UInt64(envelope.count)]
-            manager.advance(by: .milliseconds(1))
-            if let failure = manager.commit(.rotationResult(result), sealed: envelope).outcome.failure { throw failure }
-            return Self.claims(in: run.environment())
-        }
+        try team.runDrivers().compactMap { Self.claims(in: $0.environment()) }
     }
 
     /// Ends a check of the issuer's URL, which lists these keys; `nil`: it does not answer.
@@ -323,7 +301,8 @@ import Wire
         let secret = try team.store.findSecret(issuer)
         let output = CheckOutput(
             of: secret, failure: keys == nil ? "no answer" : nil, keys == nil ? .away : nil,
-            Self.files(keys.map { ["output/handles": $0.joined(separator: "\n")] } ?? [:]), hiding: [], stores: [])
+            Team.outputFiles(keys.map { ["output/handles": $0.joined(separator: "\n")] } ?? [:]), hiding: [], stores: []
+        )
         guard team.store.rotationQueries.differsFromStored(output.check, of: secret) else { return }
         let result = HookResult {
             $0.secretID = secret.id

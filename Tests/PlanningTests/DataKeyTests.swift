@@ -43,7 +43,7 @@ import Wire
         #expect(rollout.state == .paused)
         var abort = SteerRollout { $0.id = rollout.id }
         abort.action = .abort
-        #expect(throws: Failure.self) { try KeyAdmission(leader.world.store).checkCommand(.steerRollout(abort)) }
+        #expect(throws: Failure.self) { try RoleAdmission(leader.world.store).checkCommand(.steerRollout(abort)) }
         #expect(throws: Failure.self) { try leader.change { $0.rollback = true } }
         #expect(leader.world.store.currentVersion(of: leader.first) == 2)
         try leader.change {

@@ -12,8 +12,7 @@ import Wire
 enum NotificationRules {
     /// Checks a secret that a command creates or changes, and marks a new one that has a reserved name.
     static func admitReceiver(_ secret: inout Secret, isNew: Bool, _ tx: Transaction) throws(Failure) {
-        let takesReservedName =
-            isNew && !tx.earlier.lacksNotifications && NotifyContract.secrets.contains(secret.name)
+        let takesReservedName = isNew && !tx.earlier.lacksNotifications && secret.spec?.reservedRole == .notificationURL
         guard secret.isOfNotifications || takesReservedName else { return }
         guard secret.isPlain,
             [StackLabel.namespace, StackLabel.dockerNamespace].allSatisfy({ secret.spec?.labels[$0] == nil })
@@ -28,7 +27,7 @@ enum NotificationRules {
     /// Makes every manager take a snapshot after a receiver has changed. A manager that starts without a leader applies
     /// no entries, and must still find the URL.
     static func noticeReceiver(_ secret: Secret, _ tx: inout Transaction) {
-        if secret.isOfNotifications { tx.editCluster { cluster, at in cluster.keyState?.purge = at.index } }
+        if secret.traits.isReadWithoutLeader { tx.editCluster { cluster, at in cluster.keyState?.purge = at.index } }
     }
 
     static func askForNotificationTest(_ tx: inout Transaction) throws(Failure) -> Outcome {

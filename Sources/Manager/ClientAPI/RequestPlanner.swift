@@ -333,7 +333,7 @@ extension RequestPlanner {
             guard planned.isTemplate == (held[version: current]?.template != nil) else { return planned }
             planned.current = held[version: current]?.sealed
             // A registry login belongs to the user who deploys, so an older value may return.
-            if secret.spec?.isRegistryLogin != true, secret.change?.force != true {
+            if secret.spec?.marks().contains(where: \.traits.isOutsideReleases) != true, secret.change?.force != true {
                 // A value that was rolled back does not count as replaced, and neither does the one from before a
                 // paused rollout.
                 let isPaused = store.activeRollout(of: held)?.state == .paused

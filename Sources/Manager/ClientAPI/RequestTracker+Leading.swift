@@ -71,7 +71,7 @@ extension RequestTracker {
             if let rights, try !isPermitted(plan, of: asked, by: rights) {
                 return appendCommand(plan.command, for: asked, view)
             }
-            try KeyAdmission(view.store).checkCommand(plan.command)
+            try RoleAdmission(view.store).checkCommand(plan.command, hasValue: plan.needsSealing)
             plan.command = try RotationAdmission(view.store, zones: view.zones, at: view.wallClock)
                 .admitCommand(plan.command, absence: view.absence)
             if case .updateNode(let update) = plan.command, update.role == .worker,

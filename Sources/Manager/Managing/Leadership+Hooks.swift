@@ -131,7 +131,7 @@ extension Sealer {
             hook: run.program.name, program: call.program.rawValue, environment: run.environment(),
             value: version.flatMap { openValue($0.sealed, of: call.secret) })
         launch.isOfDriver = run.isOfDriver
-        launch.usesProxy = run.secret.isTokenIssuer
+        launch.usesProxy = run.secret.traits.isPublished
         if call.program == .obtain { launch.collected = DriverOutput.paths(fields: run.fields) }
         if call.program == .check { launch.collected = CheckOutput.paths }
         launch.hosts = run.servers.map { ($0.bound.host, $0.tasks.map(\.address)) }

@@ -60,7 +60,7 @@ package struct CheckOutput {
         guard let list = files["output/handles"] else { return }
         var listed = Set(
             unsafe list.borrow { unsafe String(decoding: $0, as: UTF8.self) }.split(separator: "\n").map(String.init))
-        guard !secret.isTokenIssuer else {
+        guard !secret.traits.isPublished else {
             check.listedKeys = listed.sorted().prefix(Self.maxListedKeys).map {
                 $0.printable.prefix(bytes: StoreLimits.nameBytes)
             }

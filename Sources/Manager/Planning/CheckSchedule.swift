@@ -107,7 +107,7 @@ struct CheckSchedule {
         guard entries[id]?.due == nil, let secret = store.secret(id) else { return }
         switch ending {
         case .postponed: plan(id, at: now + .seconds(1))
-        case _ where secret.isTokenIssuer:
+        case _ where secret.traits.isPublished:
             plan(id, at: now + (secret.authority?.other == 0 ? Self.issuerInterval : Self.waitingKeyInterval))
         case _ where refusals(of: secret) > 0, .refused: break
         case .rests(let pause), .limited(let pause): plan(id, at: now + max(pause, Self.interval))

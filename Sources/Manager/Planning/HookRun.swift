@@ -83,11 +83,17 @@ package struct HookRun: Sendable {
         self.seeds = seeds
         cluster = store.cluster?.id ?? .none
         optionalMembers = store.rotationQueries.optionalMembers(of: secret)
-        if secret.isCertificate, call.program == .obtain { authority = store.authority }
-        if secret.driverTraits.authorityRole == .root, call.program == .obtain { namesInUse = store.certifiedNames }
-        if secret.isIdentityToken, call.program == .obtain {
-            guard let order = TokenOrder(forServiceOf: secret, in: store, at: time) else { return nil }
-            serviceToken = order
+        if call.program == .obtain {
+            switch secret.role {
+            case .certificate: authority = store.authority
+            case .authorityKey: namesInUse = store.certifiedNames
+            case .identityToken:
+                guard let order = TokenOrder(forServiceOf: secret, in: store, at: time) else { return nil }
+                serviceToken = order
+            case .ordinary, .dataKey, .signingKey, .registryLogin, .notificationURL, .importedKey, .publicCertificate,
+                .issuerKey:
+                break
+            }
         }
         // A credential is retired with the driver and options that created it, as long as their server exists.
         program =
@@ -166,7 +172,7 @@ package struct HookRun: Sendable {
     }
 
     /// Whether the program gets the version's value. The issuer's check talks to a web server, and needs no key.
-    package var getsValue: Bool { !secret.isTokenIssuer }
+    package var getsValue: Bool { !secret.traits.isPublished }
 
     package var isOfDriver: Bool { secret.spec?.driver != nil }
     var isOfHook: Bool { !isOfDriver && call.program != .obtain }
@@ -275,11 +281,11 @@ package struct HookRun: Sendable {
         result.obtained?.driver = program
         result.obtained?.seedNames = seedNames
         result.obtained?.generation = authority?.authority?.generation ?? 0
-        if secret.authority == nil { result.obtained?.roots = "" }
+        if secret.traits.owner == nil { result.obtained?.roots = "" }
         if var obtained = result.obtained {
             serviceToken?.describe(in: &obtained)
             // A key's ID names no credential that would have to be retired.
-            if secret.isTokenIssuer { obtained.keyID = exchange(&obtained.handle, with: "") }
+            if secret.traits.isPublished { obtained.keyID = exchange(&obtained.handle, with: "") }
             result.obtained = obtained
         }
         if result.obtained?.isLease == true { result.obtained?.seeds = seeds.filter { $0.secretID != secret.id } }
@@ -288,7 +294,7 @@ package struct HookRun: Sendable {
 
     /// Whether a lease that this run took belongs to no version, so that nothing else would retire it.
     package func isStray(lease handle: String, in store: ReplicatedStore) -> Bool {
-        !secret.isTokenIssuer
+        !secret.traits.isPublished
             && !(secret.versions + (store.secret(secret.id)?.versions ?? [])).contains { $0.obtained?.handle == handle }
     }
 }

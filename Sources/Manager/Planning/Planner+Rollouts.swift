@@ -81,7 +81,7 @@ extension Planner {
                 plan.wake(at: time)
                 continue
             }
-            if view.store.signingKeys.contains(source), let end = view.stoppingOrphan(using: source)?.end {
+            if view.store.traits(of: source).hasTwoRounds, let end = view.stoppingOrphan(using: source)?.end {
                 plan.wake(at: end)
                 continue
             }
@@ -99,7 +99,7 @@ extension Planner {
     /// Whether a task may still need an object's old versions.
     private func isOldVersionInUse(of object: any Versioned, _ view: PlanView) -> Bool {
         let source = object.source
-        if view.store.signingKeys.contains(source) {
+        if view.store.traits(of: source).hasTwoRounds {
             guard view.store.keyProgress.missingTask(of: source, ledger: view.ledger) == nil else { return true }
             // A replica that finds no node must not keep an old key accepted for ever.
             if object.oldCredentials.isEmpty { return false }

@@ -13,7 +13,7 @@ extension Planner {
     /// or a deploy that is held back may have waited for the value.
     package static func isConcerned(byChangesOf sources: [Source], in store: ReplicatedStore) -> Bool {
         if sources.contains(where: store.rotationQueries.mayRelease) { return true }
-        if sources.contains(where: { store.signingKeys.contains($0) && store.hasFixedVersions($0) }) { return true }
+        if sources.contains(where: { store.traits(of: $0).hasTwoRounds && store.hasFixedVersions($0) }) { return true }
         guard store.hasHeldServices else { return false }
         return store.heldServices.lazy.compactMap(store.service).contains { service in
             !awaitedSources(of: service, in: store).isDisjoint(with: sources)

@@ -166,7 +166,7 @@ extension Planner {
                     store.deliveries.followingServices(of: rollout).filter {
                         !isInPlace || store.service($0)?.kind == .grant
                     })
-            case .secret(let id) where store.signingKeys.contains(.secret(id)):
+            case .secret(let id) where store.traits(of: .secret(id)).hasTwoRounds:
                 // The end of an overlap changes the keys that tasks accept, without a rollout.
                 due.formUnion(store.deliveries.restartingServices(for: .secret(id)))
             case .cluster: isGlobalDue = true

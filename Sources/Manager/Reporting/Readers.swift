@@ -138,7 +138,8 @@ package struct Readers {
             let until = bestWay(of: former, ways)?.until
         else { return nil }
         let lastKnown = Self.versions(of: secret, createdBy: until).last
-        let tokensEnd = secret.isIdentityToken ? secret.versions.filter { $0.created <= until }.endOfTokens : .zero
+        let tokensEnd =
+            secret.traits.renewal == .inPlace ? secret.versions.filter { $0.created <= until }.endOfTokens : .zero
         return (row.versions, secret.newest.map { $0.number != lastKnown } == true, tokensEnd)
     }
 
@@ -393,7 +394,9 @@ package struct Readers {
 
     private func isInUse(_ secret: Secret, _ includes: (UInt64) -> Bool) -> Bool {
         // A server accepts a token until it expires, whether or not a newer one has replaced it.
-        guard !secret.isIdentityToken else { return secret.versions.filter { includes($0.number) }.endOfTokens > time }
+        guard secret.traits.renewal != .inPlace else {
+            return secret.versions.filter { includes($0.number) }.endOfTokens > time
+        }
         return includes(secret.completed) || secret.versionsInUse(in: store).contains { includes($0.number) }
     }
 

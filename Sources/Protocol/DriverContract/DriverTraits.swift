@@ -20,8 +20,6 @@ package struct DriverTraits: Sendable {
     /// The program that a shipped driver runs.
     package var client: ClientPackage?
     package var authorityRole: AuthorityRole?
-    /// Its set is a key with a certificate, and `secret rotate` renews that.
-    package var givesCertificate = false
     /// It orders from a public authority, which takes minutes and limits the orders. So no order is repeated needlessly.
     package var placesOrders = false
     /// No allowance lets a deployer choose its settings.
@@ -40,12 +38,12 @@ package struct DriverTraits: Sendable {
     /// By the driver's name.
     package static let shipped: [String: DriverTraits] = [
         CertificateContract.acme: DriverTraits(
-            client: ClientPackage(programs: ["lego"], name: "lego"), givesCertificate: true, placesOrders: true,
+            client: ClientPackage(programs: ["lego"], name: "lego"), placesOrders: true,
             isForAdministrators: true, checks: .never),
         CertificateContract.authority: DriverTraits(
             client: .openssl, authorityRole: .root, isForAdministrators: true, checks: .never),
         CertificateContract.certificate: DriverTraits(
-            client: .openssl, authorityRole: .issuer, givesCertificate: true, checks: .never),
+            client: .openssl, authorityRole: .issuer, checks: .never),
         IdentityContract.issuer: DriverTraits(client: .openssl, authorityRole: .tokenKeys, isForAdministrators: true),
         IdentityContract.token: DriverTraits(client: .openssl, authorityRole: .tokenSigner, checks: .never),
         // Each poll tries the login, so regular checks would only double the requests.

@@ -17,7 +17,6 @@ package enum HarmAdmission {
         let envelope: VersionContent? = sealed.isEmpty ? nil : .envelope(sealed)
         switch command {
         case .updateSecret(let update):
-            try checkLeak(update, store)
             try checkHarmless(store.secrets.shared(update.id)?.value, envelope, update.change, at, store)
         case .updateConfig(let update):
             try checkHarmless(
@@ -55,17 +54,6 @@ package enum HarmAdmission {
             for known in same { try Self.checkUnexposed(known, of: object) }
             try checkCertificate(version, of: object, at, store)
         }
-    }
-
-    /// Any other secret would be rolled out as usual, although its user expects the old value to be cut off.
-    private static func checkLeak(_ update: UpdateSecret, _ store: ReplicatedStore) throws(Failure) {
-        guard update.change?.rollout?.leaked == true, let secret = store.secrets[update.id], !secret.isTokenIssuer,
-            (update.spec ?? secret.spec)?.applicationKey != .signing
-        else { return }
-        throw Failure(
-            .invalid, "secret \(secret.name) can't be replaced as a leaked key",
-            why: "it is not marked as a signing key",
-            try: "the same command without --leaked")
     }
 
     private static func checkUnexposed(_ version: StoredVersion, of object: some Versioned) throws(Failure) {

@@ -33,7 +33,7 @@ enum AuthorityRules {
             guard state.stage != .unspecified else { continue }
             // A later backup has the new root, and its restore completes the replacement.
             if old.stage == .unspecified, !tx.earlier.lacksRevocationIndex {
-                tx.editCluster { cluster, at in cluster.revoked = at.index }
+                BackupRules.noteRevocation(of: secret.source, &tx)
             }
             for var certificate in tx.store.certificates {
                 certificate.rotation?.runAgain(tx.context)

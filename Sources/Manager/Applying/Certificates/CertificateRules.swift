@@ -19,17 +19,17 @@ enum CertificateRules {
     )
         throws(Failure)
     {
-        let role = secret.driverTraits.authorityRole
         if at.earlier.lacksAuthority {
-            guard role != nil else { return }
+            guard secret.driverTraits.holdsKey else { return }
             throw Failure(.unimplemented, "certificates need all managers to be upgraded", try: "conclave status")
         }
-        if isNew, role == .root || secret.name == CertificateContract.imported {
+        let role = secret.role
+        if isNew, role == .authorityKey || secret.spec?.reservedRole == .importedKey {
             secret.authority = AuthorityState()
         }
-        if let state = secret.authority, !secret.isTokenIssuer { return try checkKeys(secret, state, change) }
-        guard role != .root else { throw ownCommands(for: secret) }
-        if secret.isCertificate { try checkCertificate(secret, store, at) }
+        if let state = secret.authority, role != .issuerKey { return try checkKeys(secret, state, change) }
+        guard role != .authorityKey else { throw ownCommands(for: secret) }
+        if role == .certificate { try checkCertificate(secret, store, at) }
     }
 
     /// Allows a secret with the authority's keys only the settings that `conclave authority` gives it, and no change
@@ -40,7 +40,7 @@ enum CertificateRules {
             return
         }
         let rotation = secret.rotationSpec
-        guard secret.name == CertificateContract.authority, secret.driverTraits.authorityRole == .root,
+        guard secret.name == CertificateContract.authority, secret.role == .authorityKey,
             secret.keep == 0, secret.spec?.templating == nil, rotation.members.isEmpty,
             rotation.schedule == RotationSpec.never,
             rotation.seedNames.allSatisfy({ $0 == CertificateContract.imported }), change?.rollback != true
@@ -87,7 +87,7 @@ enum CertificateRules {
 
     /// Refuses to remove the authority while certificates depend on it.
     static func checkRemoval(of secret: Secret, _ store: ReplicatedStore) throws(Failure) {
-        guard secret.driverTraits.authorityRole == .root, case let names = store.certificates.map(\.name),
+        guard secret.role == .authorityKey, case let names = store.certificates.map(\.name),
             !names.isEmpty
         else { return }
         throw Failure(

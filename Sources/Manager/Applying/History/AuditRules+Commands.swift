@@ -20,13 +20,13 @@ extension AuditRules {
         case .updateSecret(let update) where update.change?.retire == true && !tx.earlier.ignoresRetireRequests:
             return auditRecord("retire", .secret(update.id), tx)
         case .updateSecret(let update)
-        where update.change?.rollout?.leaked == true && tx.store.secrets[update.id]?.isTokenIssuer == true:
+        where update.change?.rollout?.leaked == true && tx.store.traits(of: .secret(update.id)).isPublished:
             return auditRecord("rotate", .secret(update.id), tx, "after a leak")
         case .updateSecret(let update) where update.change?.rotate == true && !tx.earlier.lacksDrivers:
             return auditRecord("rotate", .secret(update.id), tx)
         // A hundred services' tokens would fill the trail within weeks.
         case .rotationResult(let result)
-        where result.asked == .zero && tx.store.secrets[result.secretID]?.isIdentityToken == true:
+        where result.asked == .zero && tx.store.traits(of: .secret(result.secretID)).renewal == .inPlace:
             return nil
         case .hookResult(let result) where result.credentialCheck?.listedKeys.isEmpty == false:
             guard let issuer = tx.store.tokenIssuer, issuer.authority?.since == tx.time, issuer.authority?.other == 0

@@ -18,14 +18,13 @@ enum IdentityTokenRules {
         guard !tx.earlier.lacksIdentityTokens, secret.spec?.driver != nil || old?.spec?.driver != nil else {
             return
         }
-        guard !secret.isTokenIssuer, old?.isTokenIssuer != true else {
-            return try IssuerRules.admit(&secret, after: old, change)
-        }
-        if secret.isIdentityToken || old?.isIdentityToken == true { try checkToken(secret, after: old, change) }
+        let roles = [secret.role, old?.role]
+        guard !roles.contains(.issuerKey) else { return try IssuerRules.admit(&secret, after: old, change) }
+        if roles.contains(.identityToken) { try checkToken(secret, after: old, change) }
         guard let audience = secret.spec?.driver?.tokenAudience else { return }
         guard tx.store.tokenIssuer != nil else { throw .noTokenIssuer }
         try checkAudience(audience)
-        if secret.isIdentityToken {
+        if secret.role == .identityToken {
             if old == nil { secret.rotation = RotationStatus { $0.awaitsService = true } }
             // A deploy brings the service with it.
             if change?.rotate == true, !tx.context.awaitsValues { try checkRenewable(secret) }
@@ -37,11 +36,11 @@ enum IdentityTokenRules {
     }
 
     private static func checkToken(_ token: Secret, after old: Secret?, _ change: VersionChange?) throws(Failure) {
-        let keepsService = old.map { $0.isIdentityToken && $0.tokenService == token.tokenService } ?? true
+        let keepsService = old.map { $0.role == .identityToken && $0.tokenService == token.tokenService } ?? true
         let hasKnownOptions = token.programOptions.pairs.allSatisfy {
             ["service", "audience", "lifetime"].contains($0.key)
         }
-        guard token.isIdentityToken, keepsService, hasKnownOptions, token.rotationSpec == RotationSpec(),
+        guard token.role == .identityToken, keepsService, hasKnownOptions, token.rotationSpec == RotationSpec(),
             token.keep == 0, token.spec?.templating == nil, token.spec?.applicationKey == nil,
             change?.rollback != true, change?.rollout?.stage != true
         else {

@@ -23,7 +23,7 @@ enum IssuerRules {
     /// Allows the secret with the issuer's keys only the settings that `conclave issuer` gives it, and marks a new one.
     static func admit(_ secret: inout Secret, after old: Secret?, _ change: VersionChange?) throws(Failure) {
         let rotation = secret.rotationSpec
-        let keepsDriver = secret.isTokenIssuer && old?.isTokenIssuer != false
+        let keepsDriver = secret.role == .issuerKey && (old ?? secret).role == .issuerKey
         guard keepsDriver, secret.name == IdentityContract.issuer, secret.keep == 0, secret.spec?.templating == nil,
             secret.spec?.applicationKey == nil, secret.spec?.driver?.loginAudience == nil,
             secret.spec?.labels[StackLabel.namespace] == nil, rotation.members.isEmpty,
@@ -50,7 +50,7 @@ enum IssuerRules {
 
     /// Refuses to remove the issuer while tokens depend on it.
     static func checkRemoval(of secret: Secret, _ store: ReplicatedStore) throws(Failure) {
-        guard secret.isTokenIssuer else { return }
+        guard secret.role == .issuerKey else { return }
         let names = (store.identityTokens + store.secretsWithTokenLogin).map(\.name).sorted()
         guard !names.isEmpty else { return }
         throw Failure(
@@ -99,8 +99,7 @@ enum IssuerRules {
         state.since = tx.time
         if withdrawsOthers {
             for index in state.formerKeys.indices { state.formerKeys[index].isWithdrawn = true }
-            // A restore of an earlier backup would bring the leaked key back.
-            tx.editCluster { cluster, at in cluster.revoked = at.index }
+            BackupRules.noteRevocation(of: issuer.source, &tx)
         }
         issuer.authority = state
         putIssuer(issuer, &tx)

@@ -47,7 +47,7 @@ extension RolloutRules {
         }
         let logins = objects.filter { object, to in
             // A program reads its token for each login, and going back to an older one would mend nothing.
-            let needsNoRollout = isPlainLogin(object, tx) || (object as? Secret)?.isIdentityToken == true
+            let needsNoRollout = isPlainLogin(object, tx) || tx.store.traits(of: object).renewal == .inPlace
             return needsNoRollout && !spec.stage && to != object.completed
         }
         for (login, to) in logins {
@@ -94,8 +94,7 @@ extension RolloutRules {
     /// Whether the object is a registry login that needs no rollout. No program sees such a login, so it takes effect
     /// at once, and is not rolled back with a release's files.
     static func isPlainLogin(_ object: any Versioned, _ tx: Transaction) -> Bool {
-        guard !tx.earlier.rollsOutRegistryLogins, let secret = object as? Secret, secret.spec?.isRegistryLogin == true
-        else { return false }
+        guard let secret = object as? Secret, secret.traits(earlier: tx.earlier).isOutsideReleases else { return false }
         // A credential is prepared and retired by a rollout, and a set changes together.
         return secret.hook.isEmpty && secret.head.isEmpty && secret.rotationSpec.members.isEmpty
             && !secret.versions.contains { secret.hasCredential($0.number) }

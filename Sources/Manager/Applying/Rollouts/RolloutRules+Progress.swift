@@ -132,6 +132,9 @@ extension RolloutRules {
                 number, in: &object, rollout?.spec, by: rollout?.id ?? .none, isOfSet: isOfSet,
                 wasRefused: rollout?.troubles.isEmpty == false, tx)
         }
+        if rollout?.spec?.leaked == true, !tx.earlier.keepsBackupsAfterLeak {
+            BackupRules.noteRevocation(of: source, &tx)
+        }
         RotationRules.noticeNewSeed(source, &tx)
     }
 
@@ -143,7 +146,6 @@ extension RolloutRules {
         isOfSet: Bool = false, wasRefused: Bool = false, _ tx: Transaction
     ) {
         let hasHooks = object.versions.haveHooks
-        let isSigningKey = !tx.earlier.lacksSigningKeys && (object as? Secret)?.spec?.applicationKey == .signing
         var standing = object.standing ?? Standing()
         if number != object.completed {
             let overlap = spec?.overlapMilliseconds ?? 0
@@ -156,7 +158,7 @@ extension RolloutRules {
                 standing.retired = .zero
             }
             standing.overlapEnd = overlap == 0 ? .zero : tx.time.adding(milliseconds: overlap)
-            if isSigningKey {
+            if (object as? Secret)?.traits(earlier: tx.earlier).hasTwoRounds == true {
                 SigningKeyRules.beginOverlap(&standing, spec, hadTasks: rollout != .none, at: tx.time)
                 if spec?.leaked == true { SigningKeyRules.exposeOthers(than: number, in: &object) }
             }

@@ -17,7 +17,7 @@ enum SigningKeyRules {
         if tx.earlier.lacksSigningKeys { return asked }
         let keys = targets.compactMap { target in
             tx.store.secrets[target.secretID].flatMap {
-                tx.store.signingKeys.contains($0.source) && $0.completed != target.version ? $0 : nil
+                tx.store.traits(of: $0).hasTwoRounds && $0.completed != target.version ? $0 : nil
             }
         }
         let isExposed = !asked.rollback && keys.contains { $0[version: $0.completed]?.exposed == true }
@@ -49,7 +49,7 @@ enum SigningKeyRules {
     )
         throws(Failure)
     {
-        guard change?.rollout?.leaked == true, store.signingKeys.contains(key.source) else { return }
+        guard change?.rollout?.leaked == true, store.traits(of: key).hasTwoRounds else { return }
         if let added, !key.versions.contains(where: { added.hasSameContent(as: $0) }) { return }
         throw Failure(
             .conflict, "the leaked key \(key.name) was not replaced", why: "it has had this value before",

@@ -16,7 +16,7 @@ enum MemberRules {
     static func checkObtained(_ reference: SourceReference, _ tx: Transaction) throws(Failure) {
         guard case .secret(let id) = reference.source, let secret = tx.store.secrets[id] else { return }
         // `IdentityTokenRules` knows which service may have a token, and holds it back until there is one.
-        guard !secret.isIdentityToken else { return }
+        guard secret.traits.reach != .ownService else { return }
         try secret.checkCanBeGiven()
         guard secret.isObtained else { return }
         if reference.pin != 0, !tx.store.pinnedVersions(of: secret.source).contains(reference.pin) {

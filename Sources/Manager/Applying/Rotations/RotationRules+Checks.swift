@@ -49,8 +49,8 @@ extension RotationRules {
         }
         let isQuiet =
             check.outcome == .unspecified && check.strangers.isEmpty && check.warning.isEmpty && check.asked == .zero
-        secret.lastCheck = isQuiet && !secret.isTokenIssuer ? nil : check
+        secret.lastCheck = isQuiet && !secret.traits.isPublished ? nil : check
         tx.put(secret)
-        if secret.isTokenIssuer { IssuerRules.noticeCheck(of: secret, &tx) }
+        if secret.traits.isPublished { IssuerRules.noticeCheck(of: secret, &tx) }
     }
 }

@@ -30,7 +30,7 @@ extension RotationRules {
             if secret.driverTraits.placesOrders {
                 // The authority has set this certificate's dates by its own clock.
                 secret[version: newest.number]?.obtained?.renews = tx.time.twoThirds(to: newest.expires)
-            } else if secret.renewalTime != nil || secret.driverTraits.givesCertificate {
+            } else if secret.renewalTime != nil || secret.traits.renewal == .beforeExpiry {
                 status.owed = status.owed.unlessZero ?? tx.time
                 status.retry = .zero
                 status.turn = tx.index

@@ -74,7 +74,7 @@ extension RotationRules {
             $0.rolloutID = rollout
             $0.error = ""
         }
-        if secret.isTokenIssuer {
+        if secret.traits.isPublished {
             IssuerRules.noticeNewKey(in: secret.id, afterLeak: status.request?.rollout?.leaked == true, &tx)
         }
         if rollout == .none { finishRotation(of: secret.id, &tx) } else { pauseRenewal(of: secret.id, &tx) }
@@ -87,7 +87,7 @@ extension RotationRules {
     /// rotation is begun: after a test restore, it would retire what the real cluster uses.
     static func warnOfRestoredCredentials(_ tx: inout Transaction) {
         for var secret in tx.store.secrets.map(\.value)
-        where secret.rotation != nil && secret.hasCredential(secret.completed) && !secret.driverTraits.givesCertificate
+        where secret.rotation != nil && secret.hasCredential(secret.completed) && secret.traits.renewal != .beforeExpiry
         {
             let advice = "conclave secret rotate \(secret.name)"
             secret.rotation?.storeRemark(
@@ -143,7 +143,7 @@ extension RotationRules {
 
     /// The settings for a new value's rollout: those of the request, or else the secret's own.
     private static func rolloutSpec(for secret: Secret, _ result: RotationResult, _ tx: Transaction) -> RolloutSpec {
-        guard !secret.versions.isEmpty, !secret.isIdentityToken else { return RolloutSpec() }
+        guard !secret.versions.isEmpty, secret.traits.renewal != .inPlace else { return RolloutSpec() }
         var spec = secret.rotation?.request?.rollout ?? secret.rotationSpec.rollout ?? RolloutSpec()
         spec.rollback = false
         // Only a request can tell of a leak; a schedule would repeat it for ever.

@@ -21,8 +21,8 @@ extension RotationRules {
                     why: "a seed is given by the name of a secret, never by its value", try: "conclave secret ls"
                 ).because(.noSuchObject)
             }
-            let mayHaveKeys = user.authority != nil && !user.isTokenIssuer
-            if !mayHaveKeys || seed.isOfNotifications { try seed.checkCanBeGiven() }
+            let isOwnIntermediate = user.role == .authorityKey && seed.role == .importedKey
+            if !isOwnIntermediate { try seed.checkCanBeGiven() }
             guard seed.spec?.templating == nil else {
                 throw Failure(.invalid, "secret \(name) can't be a seed", why: "only a task's node renders a template")
             }
@@ -90,7 +90,7 @@ extension RotationRules {
     /// Whether the credential in use was obtained with a seed that has been replaced since or, for a certificate, in an
     /// earlier stage of the authority's replacement.
     static func hasOutdatedLease(_ user: Secret, _ store: ReplicatedStore) -> Bool {
-        if user.isCertificate, let issued = user[version: user.completed], !issued.isGivenUp {
+        if user.role == .certificate, let issued = user[version: user.completed], !issued.isGivenUp {
             return issued.obtained?.generation != store.authority?.authority?.generation
         }
         guard user.rotationSpec.schedule != RotationSpec.never, let version = user[version: user.completed],

@@ -19,9 +19,9 @@ enum DataKeyRules {
         guard update.isAsked, change?.force != true else { return }
         for target in [update.target] + update.along {
             guard let held = store.secrets.shared(target.secretID) else { continue }
-            let isBeingMarked = target.source == object.source && store.isDataKey(object)
+            let isBeingMarked = target.source == object.source && store.traits(of: object).keepsValue
             guard target.version != store.currentVersion(of: held.value) else { continue }
-            if store.isDataKey(held.value) { throw versionRefusal(held.value.name) }
+            if store.traits(of: held.value).keepsValue { throw versionRefusal(held.value.name) }
             guard isBeingMarked else { continue }
             throw Failure(
                 .conflict,
@@ -39,8 +39,8 @@ enum DataKeyRules {
     {
         let name = secret.name
         let isForced = change?.force == true
-        let wasDataKey = old.map { store.isDataKey($0) } == true
-        guard store.isDataKey(secret) else {
+        let wasDataKey = old.map { store.traits(of: $0).keepsValue } == true
+        guard store.traits(of: secret).keepsValue else {
             guard wasDataKey, !isForced else { return }
             throw Failure(
                 .conflict, "secret \(name) stays a data key", why: "without the mark, its value could be replaced",
@@ -69,7 +69,7 @@ enum DataKeyRules {
     /// - Parameter made: the new version of each secret of `set`, whose first is the head.
     static func checkRun(making made: [StoredVersion], for set: [Secret], _ store: ReplicatedStore) throws(Failure) {
         guard let head = set.first, head.rotation?.request?.force != true else { return }
-        for (secret, version) in zip(set, made) where store.isDataKey(secret) {
+        for (secret, version) in zip(set, made) where store.traits(of: secret).keepsValue {
             guard let current = secret[version: store.currentVersion(of: secret)], !version.hasSameContent(as: current)
             else { continue }
             throw Failure(
@@ -86,7 +86,7 @@ enum DataKeyRules {
     }
 
     static func checkRemoval(of set: [Secret], isForced: Bool, _ store: ReplicatedStore) throws(Failure) {
-        guard !isForced, let key = set.first(where: { store.isDataKey($0) }) else { return }
+        guard !isForced, let key = set.first(where: { store.traits(of: $0).keepsValue }) else { return }
         throw Failure(
             .conflict, "secret \(key.name) is a data key, and was not removed",
             why: "whatever it has encrypted, backups included, could never be read again",
@@ -101,7 +101,9 @@ enum DataKeyRules {
     ) {
         if store.earlier.lacksDataKeys { return }
         spec.labels.keepKeyMark(of: held)
-        if held.isMarkedAsDataKey || spec.applicationKey == .data { change?.force = false }
+        if store.traits(of: held).keepsValue || spec.marks().contains(where: \.traits.keepsValue) {
+            change?.force = false
+        }
     }
 
     private static let unreadable = "another value could not read the data that it has encrypted"

@@ -37,7 +37,7 @@ enum HookRules {
     /// overlap nor for tasks that may still use them; only pinned versions are spared.
     static func retireOldCredentials(of id: SecretID, _ tx: inout Transaction) throws(Failure) -> Outcome {
         guard let head = tx.store.secrets[id].map(tx.store.head(of:)) else { throw SecretRules.notFound("secret", id) }
-        if var key = tx.store.secrets[id], tx.store.signingKeys.contains(key.source),
+        if var key = tx.store.secrets[id], tx.store.traits(of: key).hasTwoRounds,
             tx.store.activeRollout(of: key)?.isAnnouncing == true
         {
             SigningKeyRules.expireOverlap(of: &key, at: tx.time)
@@ -53,7 +53,7 @@ enum HookRules {
         let set = tx.store.members(of: head) + [head]
         let pinned = set.reduce(into: Set<UInt64>()) { $0.formUnion(tx.store.pinnedVersions(of: $1.source)) }
         for var secret in set {
-            if tx.store.signingKeys.contains(secret.source) {
+            if tx.store.traits(of: secret).hasTwoRounds {
                 SigningKeyRules.expireOverlap(of: &secret, at: tx.time)
             } else {
                 secret.standing?.overlapEnd = .zero

@@ -72,22 +72,12 @@ extension Secret {
     /// Refuses to hand out a secret that the cluster keeps for itself, whether as a task's file, as a driver's login or
     /// as a member of a driver's set.
     func checkCanBeGiven() throws(Failure) {
-        func refusal(why: String, try advice: String) -> Failure {
-            Failure(.denied, "secret \(name) can't be given to anything", why: why, try: advice)
-        }
-        if isOfNotifications {
-            throw refusal(why: "it holds a URL for notifications", try: "a secret of its own for that URL")
-        }
-        if isIdentityToken { throw refusalToShare }
-        if isTokenIssuer {
-            throw refusal(
-                why: "it holds the key that signs identity tokens",
-                try: "x-identity in the service; conclave issuer documents prints the public keys")
-        }
-        if authority != nil {
-            throw refusal(
-                why: "it holds the certificate authority's key",
-                try: "x-certificate in the service; conclave authority bundle prints the roots")
+        switch traits.reach {
+        case .anyone: break
+        case .ownService: throw refusalToShare
+        case .cluster(_, let advice):
+            throw Failure(
+                .denied, "secret \(name) can't be given to anything", why: "it holds \(traits.noun)", try: advice)
         }
     }
 }

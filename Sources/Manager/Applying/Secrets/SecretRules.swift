@@ -136,8 +136,9 @@ enum SecretRules {
         guard let added = update.added, VersionRules.needsNoCheck(adding: added, to: secret) else { return false }
         guard case .none = command.spec, let change = command.change, !change.rotate, change.rollout?.stage != true
         else { return false }
-        guard !secret.versions.isEmpty, !secret.mayRotate, !secret.isOfNotifications else { return false }
-        guard !tx.store.signingKeys.contains(secret.source) else { return false }
+        guard !secret.versions.isEmpty, !secret.mayRotate else { return false }
+        let traits = tx.store.traits(of: secret)
+        guard !traits.isReadWithoutLeader, !traits.hasTwoRounds else { return false }
         return !RolloutRules.isWatched(secret, to: added.number, tx.store)
     }
 

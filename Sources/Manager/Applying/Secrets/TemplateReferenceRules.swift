@@ -82,7 +82,7 @@ enum TemplateReferenceRules {
         for (subject, template) in templates {
             for (kind, name) in template.withKinds where !name.isEmpty {
                 guard let (index, suffix) = names.find(name, kind: kind),
-                    suffix == nil || store.signingKeys.contains(files[Int(index)].source)
+                    suffix == nil || store.traits(of: files[Int(index)].source).hasTwoRounds
                 else {
                     let targets = files.filter { $0.source.kind == kind }.compactMap(\.target).prefix(10)
                         .map { $0.isVariable ? $0.variable : $0.name }.joined(separator: ", ")

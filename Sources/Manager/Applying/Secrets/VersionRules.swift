@@ -24,9 +24,7 @@ package enum VersionRules {
             file.reaction?.restart == true && !RotationRules.isUpdatedByDriver(task, of: file.source, store)
         }
         // A job's task keeps the files that it began with, but may outlive a token.
-        func isToken(_ file: SourceReference) -> Bool {
-            (store.versioned(file.source) as? Secret)?.isIdentityToken == true
-        }
+        func isToken(_ file: SourceReference) -> Bool { store.traits(of: file.source).renewal == .inPlace }
         var fixed = Set(followed.filter { task.isStep ? !isToken($0) : restartsTask($0) }.map(\.source))
         for source in fixed {
             if set.contains(source) { fixed.formUnion(set) }
@@ -234,14 +232,16 @@ extension VersionRules {
     ) {
         let keep = object.keep == 0 ? StoreLimits.versionsKept : Int(object.keep)
         // A backup of the data may need any earlier version of its key.
-        guard object.versions.count > keep, !store.isDataKey(object) else { return }
+        guard object.versions.count > keep, !store.traits(of: object).keepsValue else { return }
         var needed = store.pinnedVersions(of: object.source)
         needed.formUnion(pins)
         needed.insert(object.standing?.formerKey ?? 0)
         if let secret = object as? Secret {
             needed.insert(secret.workingSeedVersion)
             // After a token's lifetime was shortened, an old version is the one that works longest.
-            if secret.isIdentityToken { needed.insert(secret.versions.max { $0.expires < $1.expires }?.number ?? 0) }
+            if secret.traits.renewal == .inPlace {
+                needed.insert(secret.versions.max { $0.expires < $1.expires }?.number ?? 0)
+            }
         }
         if let step = store.activeRollout(object.standing)?.steps[object.source] {
             needed.formUnion([step.to] + step.deployed.map(\.version))

@@ -101,7 +101,7 @@ enum StackRollbackRules {
         of target: SourceVersion, after before: ReplicatedStore, _ store: ReplicatedStore
     ) -> DeployedChange? {
         guard let old = before.versioned(target.source), before.currentVersion(of: old) != target.version,
-            !store.isOutsideReleases(old)
+            !store.traits(of: old).isOutsideReleases
         else { return nil }
         var step = RolloutStep { $0.source = target.source }
         step.name = old.name

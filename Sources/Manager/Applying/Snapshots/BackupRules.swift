@@ -19,6 +19,12 @@ enum BackupRules {
         }
     }
 
+    /// Outdates the backups so far, since their restore would bring back a value that was just revoked.
+    static func noteRevocation(of source: Source, _ tx: inout Transaction) {
+        guard tx.store.traits(of: source).outdatesBackups else { return }
+        tx.editCluster { cluster, at in cluster.revoked = at.index }
+    }
+
     /// Records the latest backup outcome of each kind, so that anyone can see how old it is.
     static func recordBackup(_ command: NoteBackup, _ tx: inout Transaction) throws(Failure) -> Outcome {
         guard var cluster = tx.store.cluster else {

@@ -149,7 +149,7 @@ package struct RotationQueries {
         ) {
             return true
         }
-        if secret.isTokenIssuer, result.outcome == .unspecified {
+        if secret.traits.isPublished, result.outcome == .unspecified {
             return old.version != result.version || old.listedKeys != result.listedKeys
         }
         guard result.outcome != .unspecified else { return false }

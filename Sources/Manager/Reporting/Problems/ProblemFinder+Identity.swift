@@ -1,3 +1,4 @@
+import DriverContract
 import Model
 import Queries
 import SharedRules
@@ -37,7 +38,7 @@ extension ProblemFinder {
         return Problem(
             .valueExposed, ProblemObject(token),
             "a token of service \(token.tokenService) may have leaked, and works until \(end.wholeSecondsText)",
-            try: "wait, or to end it now: conclave issuer rotate --leaked")
+            try: "wait, or to end it now: \(IdentityContract.withdrawal)")
     }
 
     /// Reports where the documents at the issuer's URL differ from what servers should trust.

@@ -53,7 +53,8 @@ extension ProblemFinder {
     /// Turns the last check of a login into problems: its outcome, if it is about the present version; a warning from
     /// the server; and logins at the server that a driver created but that belong to no secret.
     private func checkProblems(of secret: Secret) -> [Problem] {
-        guard let check = secret.lastCheck, !secret.isTokenIssuer, store.rotationState.hasValueToCheck(secret) else {
+        guard let check = secret.lastCheck, !secret.traits.isPublished, store.rotationState.hasValueToCheck(secret)
+        else {
             return []
         }
         let object = ProblemObject(secret)

@@ -1,4 +1,3 @@
-import DriverContract
 import Model
 import Queries
 import SharedRules
@@ -24,15 +23,14 @@ extension ProblemFinder {
 
     /// Reports a secret that may have leaked until it is replaced, since `node compromised` leaves many to the user.
     private func exposedValue(of secret: Secret) -> Problem? {
-        guard !secret.isIdentityToken else { return exposedToken(secret) }
+        guard secret.traits.remedy != .expiry else { return exposedToken(secret) }
         let exposed = secret.versionsInUse(in: store).filter(\.exposed).map { "v\($0.number)" }
         guard !exposed.isEmpty else { return nil }
         return Problem(
             .valueExposed, ProblemObject(secret),
             "secret \(secret.name) may have leaked, and is still in use: \(Names.list(exposed))",
-            try: secret.isMarkedAsDataKey
-                ? "re-encrypt its data with the application's own tool, and a new key"
-                : "replace it, or complete its rollout; conclave node compromised NODE says how")
+            try: secret.ownReplacement ?? "replace it, or complete its rollout; conclave node compromised NODE says how"
+        )
     }
 
     /// Reports a secret that a program has printed in its log, for as long as the printed version is in use.
@@ -42,24 +40,26 @@ extension ProblemFinder {
         let sightings = logged.map { "v\($0.number) is in the log of \(Names.list($0.loggedBy))" }
         let head = store.head(of: secret)
         let isGiven = !head.hasPrograms && head[version: head.completed]?.recipe.isEmpty != false
-        let renewal = isGiven ? "conclave secret update \(head.name) FILE" : "conclave secret rotate \(head.name)"
+        let target = secret.leakOption + head.name
+        let renewal = isGiven ? "conclave secret update \(target) FILE" : "conclave secret rotate \(target)"
         return Problem(
             .valueInLog, ProblemObject(secret), since: first.created,
             "a program has printed secret \(secret.name): \(sightings.joined(separator: "; "))",
-            try: "stop the program from printing it, and then replace the value: \(renewal)")
+            try: "stop the program from printing it, and then "
+                + (secret.ownReplacement ?? "replace the value: \(renewal)"))
     }
 
     /// Reports the values that expire soon or have expired. Any manager can find these without a leader. That matters,
     /// since nothing is renewed while there is no leader.
     package var expiryProblems: [Problem] {
-        store.expiringSources(at: time).compactMap(store.versioned).filter {
-            $0.name != CertificateContract.imported && !isBesideCertificate($0)
-        }.map { expiry(of: $0) } + tokenProblems
+        store.expiringSources(at: time).compactMap(store.versioned).filter { !isBesideCertificate($0) }.map {
+            expiry(of: $0)
+        } + tokenProblems
     }
 
     /// Whether the object is a certificate's key or bundle. They expire with the certificate, which alone is reported.
     private func isBesideCertificate(_ object: any Versioned) -> Bool {
-        guard let head = (object as? Secret).map(store.head(of:)), head.driverTraits.givesCertificate else {
+        guard let head = (object as? Secret).map(store.head(of:)), head.traits.renewal == .beforeExpiry else {
             return false
         }
         return head.rotationSpec.members["certificate"].map { $0.folded != object.name.folded } == true
@@ -79,8 +79,8 @@ extension ProblemFinder {
     /// The command that renews a certificate or the authority's root; `nil`: the secret is neither.
     private func renewalCommand(for secret: Secret) -> String? {
         let head = store.head(of: secret)
-        guard secret.authority == nil else { return "conclave authority rotate" }
-        return head.driverTraits.givesCertificate ? "conclave secret rotate \(head.name)" : nil
+        guard secret.traits.remedy != .newRoot else { return "conclave authority rotate" }
+        return head.traits.renewal == .beforeExpiry ? "conclave secret rotate \(head.name)" : nil
     }
 
     // MARK: Rollouts
@@ -153,7 +153,7 @@ extension ProblemFinder {
 
     /// A token has no rollout, so its tasks get a moment to take a new one.
     private func isFreshToken(_ object: any Versioned) -> Bool {
-        guard (object as? Secret)?.isIdentityToken == true, let version = object[version: object.completed] else {
+        guard store.traits(of: object).renewal == .inPlace, let version = object[version: object.completed] else {
             return false
         }
         return time < version.created.adding(milliseconds: 30_000)
@@ -185,7 +185,12 @@ extension ProblemFinder {
 
     /// A secret's most serious trouble with rotation: a failure, else a rotation that is overdue, else a remark.
     private func rotationProblem(of secret: Secret) -> Problem? {
-        guard let status = secret.rotation, secret.authority == nil, !secret.isIdentityToken else { return nil }
+        switch secret.traits.renewal {
+        case .onRequest, .beforeExpiry: break
+        // These have problems of their own.
+        case .inPlace, .inStages: return nil
+        }
+        guard let status = secret.rotation else { return nil }
         let object = ProblemObject(secret)
         let subject = "the rotation of \(secret.name)"
         let advice = "conclave secret inspect --pretty \(secret.name)"

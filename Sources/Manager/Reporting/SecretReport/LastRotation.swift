@@ -35,6 +35,8 @@ struct LastRotation {
     /// the number of its head.
     var hasFirstValue: Bool {
         guard let origin else { return false }
+        // The old versions of such a secret are erased, so their absence says nothing.
+        if secret.traits.renewal == .inStages { return origin.number == 1 }
         let hasReplacedNothing = secret.standing?.previous == 0 && origin.number == secret.versions.first?.number
         return origin.number == 1 || hasReplacedNothing
     }
@@ -86,11 +88,12 @@ struct LastRotation {
         let head = store.head(of: secret)
         let completed = head[version: head.completed]
         let previous = head[version: head.standing?.previous ?? 0]
-        if head.driverTraits.givesCertificate {
+        if head.traits.renewal == .beforeExpiry {
             // No certificate is revoked.
             let end = previous?.expires ?? .zero
             return end > observed.time ? .pending : .at(end)
         }
+        if head.traits.renewal == .inStages, head.versions.count > 1 { return .pending }
         if let completed, completed.obtained?.sole == true { return .at(completed.created) }
         let remains = head.versions.contains {
             let isReplaced = $0.number < head.completed || $0.number == previous?.number

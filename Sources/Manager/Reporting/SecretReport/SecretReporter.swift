@@ -82,7 +82,7 @@ package struct SecretReporter {
         row.uses = Self.sorted(uses.filter(\.isSeen).map(\.words))
         if uses.contains(where: { !$0.isSeen }) { row.uses.append(Self.hiddenUses) }
         var findings = addHolders(tasks, of: secret, to: &row)
-        if rotation.hasFirstValue, !secret.isMarkedAsDataKey { findings.insert(.neverRotated) }
+        if rotation.hasFirstValue, !secret.traits.keepsValue { findings.insert(.neverRotated) }
         if head.rotation?.fault != nil { findings.insert(.rotationFailing) }
         if uses.isEmpty { findings.insert(.unused) }
 
@@ -111,7 +111,7 @@ package struct SecretReporter {
     }
 
     private static func source(of head: Secret) -> String {
-        guard head.authority == nil else { return head.keyOwner }
+        if let owner = head.traits.owner, head.isObtained { return owner }
         let isGenerated = head[version: head.completed]?.recipe.isEmpty == false
         let maker = head.spec?.driver.map { "driver \($0.name)" } ?? (isGenerated ? "generated" : "given")
         return head.hook.isEmpty ? maker : "\(maker), hook \(head.hook)"
@@ -120,7 +120,7 @@ package struct SecretReporter {
     private static func schedule(of head: Secret) -> String {
         guard head.rotationSpec.schedule.isEmpty else { return head.rotationSpec.schedule }
         if head.driverTraits.readsStore, head[version: head.completed]?.expires ?? .zero == .zero { return "polled" }
-        return head.spec?.driver == nil || head.authority != nil ? RotationSpec.never : RotationSpec.atExpiry
+        return head.spec?.driver == nil || head.traits.renewal == .inStages ? RotationSpec.never : RotationSpec.atExpiry
     }
 
     private static func sorted(_ names: [String]) -> [String] {
@@ -163,8 +163,7 @@ package struct SecretReporter {
         for user in store.seededSecrets(of: secret) {
             uses.append(("seed of \(user.name)", rights?.sees(user) != false))
         }
-        if secret.authority != nil { uses.append((secret.keyOwner, true)) }
-        if secret.isOfNotifications { uses.append(("notifications", true)) }
+        if let owner = secret.traits.owner { uses.append((owner, true)) }
         return uses
     }
 
@@ -213,9 +212,4 @@ package struct SecretReporter {
         row.nodes = Self.sorted(nodes.compactMap { store.sharedNode($0) }.map { store.shownName($0.value) })
         return findings
     }
-}
-
-extension Secret {
-    /// For a secret with the cluster's own signing keys: whose they are.
-    fileprivate var keyOwner: String { isTokenIssuer ? "token issuer" : "certificate authority" }
 }

@@ -26,7 +26,7 @@ extension StackBounds {
 extension Secret {
     /// Whether the secret has a driver or hook whose settings could name a server. The cluster's own certificate
     /// authority calls none.
-    package var hasChosenSettings: Bool { hasPrograms && !driverTraits.holdsKey && !isOfNotifications }
+    package var hasChosenSettings: Bool { hasPrograms && !driverTraits.holdsKey && traits.owner == nil }
 
     /// The program and its servers in words, without the login that a URL may have.
     package var programText: String {

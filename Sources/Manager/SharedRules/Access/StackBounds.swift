@@ -61,10 +61,10 @@ package struct StackBounds {
     /// logs in with (its *seeds*), so the stack must be able to use those too.
     package func missing(for spec: SecretSpec) -> [Allowance] {
         guard spec.driver != nil || !spec.hook.isEmpty || spec.rotation != nil, !has(.root) else { return [] }
-        if let driver = spec.driver, DriverTraits.of(driver.name).authorityRole == .issuer {
+        if let driver = spec.driver, spec.driverRole == .certificate {
             return (has(.certificates) ? [] : [Allowance(.certificates)]) + missingNames(in: driver.options)
         }
-        guard spec.driver?.name != IdentityContract.token else { return missingAudience(of: spec.driver) }
+        guard spec.driverRole != .identityToken else { return missingAudience(of: spec.driver) }
         let programs = [spec.driver?.name ?? "", spec.hook].filter { name in
             !name.isEmpty && !has(.driver) { $0.value == name }
         }
@@ -115,9 +115,9 @@ package struct StackBounds {
             let secret =
                 id != .none ? store.secrets[id] : SecretID(name).flatMap(store.secret) ?? store.secret(named: name)
             if let lacking = missing(.secret, secret, named: name) { return [lacking] }
-            if let secret, secret.isIdentityToken { return missingAudience(of: secret.spec?.driver) }
+            if let secret, secret.role == .identityToken { return missingAudience(of: secret.spec?.driver) }
             // A user who enters the task gets each renewed key, also after a name was withdrawn or given to another stack.
-            guard let secret, secret.isCertificate, secret.stack == stack else { return [] }
+            guard let secret, secret.role == .certificate, secret.stack == stack else { return [] }
             return missingNames(in: secret.spec?.driver?.options ?? StringMap())
         case .config(let id):
             let config =

@@ -24,7 +24,6 @@ package struct AuthorityProgress {
 }
 
 extension Secret {
-    package var isCertificate: Bool { driverTraits.authorityRole == .issuer }
     package var certifiedService: String { spec?.driver?.options["service"] ?? "" }
 }
 

@@ -15,19 +15,14 @@ import Store
 package struct SigningKeys {
     let store: ReplicatedStore
 
-    package func contains(_ source: Source) -> Bool {
-        guard !store.earlier.lacksSigningKeys, case .secret(let id) = source else { return false }
-        return store.secrets.read(id) { $0.spec?.applicationKey == .signing } == true
-    }
-
     /// Whether a task was given up with its node, and has a signing key.
     package func isOrphanWithKey(_ task: StoredTask) -> Bool {
-        task.state == .orphaned && task.spec.secretIDs.contains { contains(.secret($0)) }
+        task.state == .orphaned && task.spec.secretIDs.contains { store.traits(of: .secret($0)).hasTwoRounds }
     }
 
     /// The steps of a rollout that replace a signing key.
     package func steps(of rollout: Rollout) -> [RolloutStep] {
-        rollout.steps.filter { $0.to != $0.from && contains($0.source) }
+        rollout.steps.filter { $0.to != $0.from && store.traits(of: $0.source).hasTwoRounds }
     }
 
     /// The keys for a task at this task's position.

@@ -69,7 +69,7 @@ package enum TemplateRules {
     /// Also refuses a secret that is a template and has a driver or hooks.
     package static func checkDriver(of spec: SecretSpec, _ at: ApplyContext) throws(Failure) {
         try checkDriver(spec.templating, at)
-        if !at.earlier.lacksSigningKeys, spec.templating != nil, spec.applicationKey == .signing {
+        if spec.templating != nil, spec.marks(earlier: at.earlier).contains(where: \.traits.hasTwoRounds) {
             throw Failure(
                 .invalid, "a template can't be a signing key", why: "it has no coming and no previous result",
                 try: "a separate secret for the key, which the template names")

@@ -22,7 +22,7 @@ package struct VersionChoice {
     package func version(of source: Source, pin: UInt64, for task: StoredTask) -> SourceVersion? {
         guard pin == 0 else {
             var pinned = SourceVersion(source, pin)
-            if store.signingKeys.contains(source) { pinned.accepted = AcceptedKeys() }
+            if store.traits(of: source).hasTwoRounds { pinned.accepted = AcceptedKeys() }
             return pinned
         }
         guard var due = dueVersion(of: source, for: task) else { return nil }
@@ -52,7 +52,7 @@ package struct VersionChoice {
     package func dueVersion(of source: Source, for task: StoredTask) -> SourceVersion? {
         guard let (completed, standing) = store.standing(of: source) else { return nil }
         let due = advance(SourceVersion(source, completed), by: standing, for: task)
-        guard store.signingKeys.contains(source) else { return due }
+        guard store.traits(of: source).hasTwoRounds else { return due }
         return store.signingKeys.dueKeys(due, standing ?? Standing(), for: task)
     }
 
@@ -74,7 +74,7 @@ package struct VersionChoice {
             due.attempt = rollout.attempt
             due.returning = rollout.state != .completed
         } else if rollout.batch(of: RolloutPosition(task)) != nil, let step = rollout.steps[source],
-            rollout.changes(step, in: task.serviceID) || store.signingKeys.contains(source)
+            rollout.changes(step, in: task.serviceID) || store.traits(of: source).hasTwoRounds
         {
             due.version = step.to
             due.attempt = rollout.attempt

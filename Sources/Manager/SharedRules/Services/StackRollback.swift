@@ -71,10 +71,10 @@ package struct StackRollback {
 
     private mutating func addFile(_ step: RolloutStep, _ store: ReplicatedStore) {
         guard let object = store.versioned(step.source), case let current = store.currentVersion(of: object),
-            current != step.from, !store.isOutsideReleases(object)
+            current != step.from, !store.traits(of: object).isOutsideReleases
         else { return }
         let why: String? =
-            if store.isDataKey(object) {
+            if store.traits(of: object).keepsValue {
                 "it is a data key"
             } else if (object as? Secret)?.isObtained == true || object.hasCredential(current) {
                 "its credential is made by a driver or a hook"
@@ -87,13 +87,5 @@ package struct StackRollback {
             }
         guard let why else { return files.append(step) }
         kept.append("\(step.source.kind) \(object.name) stays at version \(current), since \(why)")
-    }
-}
-
-extension ReplicatedStore {
-    /// Whether deploys don't record the object's versions, so that no rollback reverts it. That holds for a login to a
-    /// registry, since the earlier one has probably expired.
-    package func isOutsideReleases(_ object: any Versioned) -> Bool {
-        !earlier.rollsOutRegistryLogins && (object as? Secret)?.spec?.isRegistryLogin == true
     }
 }

@@ -9,7 +9,7 @@ import Wire
 extension ReplicatedStore {
     /// The secret with the issuer's keys; `nil`: there is none, or it has no key to sign with yet.
     package var tokenIssuer: Secret? {
-        secret(named: IdentityContract.issuer).flatMap { $0.isTokenIssuer && $0.authority?.issuer != 0 ? $0 : nil }
+        secret(named: IdentityContract.issuer).flatMap { $0.role == .issuerKey && $0.authority?.issuer != 0 ? $0 : nil }
     }
 
     /// The secrets that hold services' tokens.
@@ -25,8 +25,6 @@ extension ReplicatedStore {
 }
 
 extension Secret {
-    package var isTokenIssuer: Bool { driverTraits.authorityRole == .tokenKeys }
-    package var isIdentityToken: Bool { driverTraits.authorityRole == .tokenSigner }
     /// For a service's token: the name of that service.
     package var tokenService: String { spec?.driver?.options["service"] ?? "" }
 }

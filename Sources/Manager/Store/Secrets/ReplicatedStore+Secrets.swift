@@ -91,11 +91,11 @@ extension ReplicatedStore {
     }
 
     /// The secrets and configs whose completed versions have expired or will soon, earliest warning first. A secret
-    /// that a rotation will renew in time is left out. So is an identity token, which always expires soon.
+    /// that a rotation will renew in time is left out. So is one whose role reports no expiry.
     package func expiringSources(at time: Timestamp) -> [Source] {
         indexes.sources.expiring.prefix { $0.key.first <= time }.map(\.key.second).filter { source in
             guard case .secret(let id) = source, let secret = secrets[id] else { return true }
-            return !secret.isIdentityToken && !head(of: secret).isRenewedInTime(at: time)
+            return secret.traits.reportsExpiry && !head(of: secret).isRenewedInTime(at: time)
         }
     }
 }

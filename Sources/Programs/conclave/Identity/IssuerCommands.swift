@@ -21,9 +21,6 @@ enum IssuerCommands {
             """,
         commands: [create, IssuerDocuments.command, rotate, confirm, status, SubjectCommand.command])
 
-    /// The command that ends all tokens.
-    static let withdrawal = "conclave issuer rotate --leaked"
-
     private static let name = IdentityContract.issuer
     private static let settings: [Flag] = [
         .text("url", nil, "url", "Address below which you publish the documents; tokens name it as their issuer"),
@@ -44,7 +41,7 @@ enum IssuerCommands {
         guard session.parsed.text("url") != nil else {
             throw Failure(.invalid, "the issuer needs a URL", try: "--url https://id.example.com/prod")
         }
-        if let old = try? SecretCommands.findSecret(name, session).secret, old.isTokenIssuer {
+        if let old = try? SecretCommands.findSecret(name, session).secret, old.role == .issuerKey {
             guard old.versions.isEmpty else {
                 throw Failure(
                     .conflict, "the cluster already has a token issuer",
@@ -144,7 +141,7 @@ enum IssuerCommands {
                 .notFound, Failure.noTokenIssuer.message, why: "or you are not an administrator, who alone can see it",
                 try: Failure.noTokenIssuer.advice)
         }
-        guard let secret, secret.isTokenIssuer, !secret.versions.isEmpty else { throw .noTokenIssuer }
+        guard let secret, secret.role == .issuerKey, !secret.versions.isEmpty else { throw .noTokenIssuer }
         guard secret.authority != nil else { throw Failure(.denied, "that needs the role admin") }
         return secret
     }

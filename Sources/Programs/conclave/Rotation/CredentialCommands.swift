@@ -1,5 +1,6 @@
 import CommandLine
 import Model
+import Store
 import Wire
 
 /// `conclave secret check` and `conclave secret retire`.
@@ -65,7 +66,7 @@ enum CredentialCommands {
     ) throws(Failure) -> Secret {
         var secret = try SecretCommands.findSecret(reference, session).secret ?? Secret()
         let name = secret.head.isEmpty ? secret.id.description : secret.head
-        let endsOverlap = change.retiresOld && secret.spec?.applicationKey == .signing
+        let endsOverlap = change.retiresOld && secret.traits.hasTwoRounds
         guard secret.isObtained || !secret.hook.isEmpty || endsOverlap else {
             throw Failure(.invalid, "secret \(secret.name) has no credential", why: "it has no driver and no hook")
         }

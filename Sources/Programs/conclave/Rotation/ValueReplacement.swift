@@ -59,9 +59,9 @@ struct ValueReplacement {
     /// which the leaked key would stay accepted.
     static func acceptsNewVersion(of shown: ShownSecret) -> Bool {
         let secret = shown.secret ?? Secret()
-        guard !secret.isTokenIssuer else { return false }
+        guard secret.traits.remedy != .withdrawal else { return false }
         let acceptsOldKey = secret.newest?.number != secret.completed || secret.standing?.overlapEnd != .zero
-        return secret.spec?.applicationKey != .signing || !acceptsOldKey
+        return !secret.traits.hasTwoRounds || !acceptsOldKey
     }
 
     /// For a secret that has its new version already.
@@ -88,7 +88,7 @@ struct ValueReplacement {
         left += 1
         table.append([
             token.name,
-            "a token for \(audience) works until \(end.wholeSecondsText); to end it now: \(IssuerCommands.withdrawal)",
+            "a token for \(audience) works until \(end.wholeSecondsText); to end it now: \(IdentityContract.withdrawal)",
         ])
     }
 
@@ -117,10 +117,10 @@ struct ValueReplacement {
 
     private mutating func stageValue(of shown: ShownSecret) throws(Failure) {
         let secret = shown.secret ?? Secret()
-        guard !secret.isIdentityToken else { return try noteExposedVersions(ofToken: secret) }
+        guard secret.traits.remedy != .expiry else { return try noteExposedVersions(ofToken: secret) }
         guard !leaveIfDataKey(secret) else { return }
         var change = change
-        change.rollout?.leaked = secret.spec?.applicationKey == .signing
+        change.rollout?.leaked = secret.traits.remedy == .newKey
         change.recipe =
             [secret[version: shown.current]?.recipe ?? "", change.recipe, secret.hook.isEmpty ? "" : "password"]
             .first { !$0.isEmpty } ?? ""
@@ -138,7 +138,7 @@ struct ValueReplacement {
         let reply = try session.askDaemon(.replaceSecret(request))
         table.append([secret.name, "staged v\(reply.version), a new \(change.recipe)"])
         staged.append(secret.name)
-        let isUnexplained = secret.spec?.applicationKey == nil && secret.hook.isEmpty && secret.rotationRecipe.isEmpty
+        let isUnexplained = secret.role == .ordinary && secret.hook.isEmpty && secret.rotationRecipe.isEmpty
         if isUnexplained { hasStagedGivenValue = true }
     }
 
@@ -149,7 +149,7 @@ struct ValueReplacement {
         let doubt = secret.nameSuggestingDataKey(in: users).map {
             "may be a data key, since it is called \($0.printable)"
         }
-        guard let verdict = secret.isMarkedAsDataKey ? "is a data key" : doubt else { return false }
+        guard let verdict = secret.traits.keepsValue ? "is a data key" : doubt else { return false }
         left += 1
         table.append([secret.name, "\(verdict): replace it yourself, and re-encrypt with the application's own tool"])
         return true
@@ -157,10 +157,8 @@ struct ValueReplacement {
 
     private static func manualAction(for shown: ShownSecret, hasRecipe: Bool) -> String? {
         let secret = shown.secret ?? Secret()
-        let flag = secret.spec?.applicationKey == .signing ? "--leaked " : ""
-        if secret.isTokenIssuer { return "withdraw the key, which can sign any token: \(IssuerCommands.withdrawal)" }
-        if secret.authority != nil { return "replace the root: conclave authority rotate" }
-        if secret.isOfNotifications { return "get a new URL from its receiver, then: conclave notify set" }
+        if let own = secret.ownReplacement { return own }
+        let flag = secret.leakOption
         if secret.isObtained {
             let action =
                 secret.hasCredential(shown.current)

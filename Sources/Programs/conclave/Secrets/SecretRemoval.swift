@@ -1,5 +1,6 @@
 import CommandLine
 import Model
+import Store
 import Wire
 
 /// `conclave secret rm`.
@@ -48,7 +49,7 @@ enum SecretRemoval {
                 $0.force = session.parsed.has("force")
             }
             // The cluster will refuse this removal, so the credentials must stay valid.
-            let isProtected = !deletion.force && ([secret] + set).contains(where: \.isMarkedAsDataKey)
+            let isProtected = !deletion.force && ([secret] + set).contains(where: \.traits.keepsValue)
             // A driver may be making a credential right now.
             if !isProtected, isValid || secret.spec?.driver != nil, wantsRetirement(shown, session) {
                 limit = try session.removalLimit()

@@ -1,6 +1,7 @@
 import CommandLine
 import Compose
 import Model
+import Store
 import Text
 import Wire
 
@@ -17,7 +18,7 @@ struct DataKeyOffer {
     func offerMarks(for moved: [StackCredentials.Credential]) {
         for credential in moved {
             let name = SecuredStack.secretName(credential.key, in: stack)
-            guard !stored.contains(where: { $0.name == name && $0.spec?.applicationKey != nil }),
+            guard !stored.contains(where: { $0.name == name && $0.role != .ordinary }),
                 let variable = credential.names.first(where: { DataKeySigns.likelihood(ofName: $0) == .likely })
             else { continue }
             offerMark(for: name, as: variable.printable)

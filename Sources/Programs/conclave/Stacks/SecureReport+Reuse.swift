@@ -1,5 +1,6 @@
 import Compose
 import Model
+import Store
 
 extension SecureReport {
     /// Names the secrets that were stored already, and those whose values differ from the files'.
@@ -12,7 +13,7 @@ extension SecureReport {
         for (credential, name) in zip(reused, names) where reuse.differing.contains(credential.key) {
             let locations = credential.locations.map(files.location).joined(separator: ", ")
             let advice =
-                stored.contains { $0.name == name && $0.isMarkedAsDataKey }
+                stored.contains { $0.name == name && $0.traits.keepsValue }
                 ? "it is a data key, so re-encrypt its data before: conclave secret update --force"
                 : "once its server has another, store that with: conclave secret update"
             session.print(

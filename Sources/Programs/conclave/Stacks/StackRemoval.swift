@@ -1,6 +1,7 @@
 import CommandLine
 import DriverContract
 import Model
+import Store
 import Text
 import Wire
 
@@ -68,7 +69,7 @@ struct StackRemoval {
         else { throw .unexpected }
         let secrets = own.secrets.compactMap(\.secret)
         for (name, reason) in Self.reasonsToKeep(secrets).sorted(by: { $0.key < $1.key }) {
-            let isDataKey = secrets.contains { $0.name == name && $0.isMarkedAsDataKey }
+            let isDataKey = secrets.contains { $0.name == name && $0.traits.keepsValue }
             session.printNote(
                 "Keeping secret \(name): \(reason); conclave secret rm \(isDataKey ? "--force " : "")removes it")
         }
@@ -148,9 +149,9 @@ struct StackRemoval {
         for secret in secrets where secret.head.isEmpty && !secret.versions.isEmpty {
             if DriverTraits.of(secret.driverName).placesOrders {
                 reasons[secret.name] = "its authority limits new orders, and it is renewed meanwhile"
-            } else if let member = secrets.first(where: { $0.head == secret.name && $0.isMarkedAsDataKey }) {
+            } else if let member = secrets.first(where: { $0.head == secret.name && $0.traits.keepsValue }) {
                 reasons[secret.name] = reasons[secret.name] ?? "its set has the data key \(member.name)"
-            } else if !secret.isMarkedAsDataKey {
+            } else if !secret.traits.keepsValue {
                 continue
             }
             for seed in secrets where secret.rotationSpec.seedNames.contains(seed.name) {

@@ -302,4 +302,8 @@ extension EarlierRules {
 extension EarlierRules {
     /// A service kept the defaults of the level that had created it, and old failures stayed mere texts.
     @inlinable package var keepsOldObjects: Bool { level < 14 }
+    /// The mark of a key or a registry login also counted on the secrets that the cluster keeps for itself.
+    @inlinable package var heedsMarksOfOwnSecrets: Bool { level < 14 }
+    /// The replacement of a leaked signing key outdated no backup.
+    @inlinable package var keepsBackupsAfterLeak: Bool { level < 14 }
 }

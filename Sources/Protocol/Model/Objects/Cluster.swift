@@ -165,7 +165,7 @@ public struct Cluster: Message {
     public var volumeMoved = Index.zero
     /// Level 12.
     @Boxed public var notifications: NotificationRecord?
-    /// The entry that last replaced a join token, or began to replace the authority's root. Level 12.
+    /// The entry that last replaced a join token or a leaked key that signs, or began to replace the authority's root. Level 12.
     public var revoked = Index.zero
     /// Absent: the cluster was never restored from a backup.
     @Boxed public var restore: RestoreRecord?

@@ -60,6 +60,4 @@ extension Secret {
 extension SecretSpec {
     /// The label that makes a secret the login to the registry that it names.
     package static let registryLabel = "conclave.registry"
-
-    package var isRegistryLogin: Bool { labels[Self.registryLabel] != nil }
 }

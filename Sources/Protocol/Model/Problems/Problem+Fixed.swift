@@ -14,7 +14,7 @@ extension Problem {
 
     package static let backupBeforeRevocation = Problem(
         .backupOutdated, .cluster,
-        "the last backup would bring back a join token or the authority's root, which was replaced after it",
+        "the last backup would bring back a join token, the authority's root or a leaked key, which was replaced after it",
         try: "conclave backup create")
 
     package static let noLeader = Problem(

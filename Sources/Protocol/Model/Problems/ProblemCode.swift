@@ -265,8 +265,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// The [audit trail](../Users/Monitoring/Audit.md) is full, and drops records early.
     /// - Remedy: Export it, or keep records for fewer days.
     case auditFull = "audit-full"
-    /// The last backup lacks the cluster's current keys, or is older than the move of a volume, the replacement of a join
-    /// token, or that of the authority's root.
+    /// The last backup lacks the cluster's current keys, or is older than the move of a volume, or the replacement of a
+    /// join token, the authority's root or a leaked key that signs.
     /// - Remedy: [Take a backup](../Users/Cluster/Backups.md).
     case backupOutdated = "backup-outdated"
     /// A scheduled backup has failed, and none has succeeded since.
