@@ -107,6 +107,7 @@ let targets: [Target] = [
     library("CUV", pkgConfig: "libuv", debian: "libuv1-dev"),
     library("CYAML", pkgConfig: "yaml-0.1", debian: "libyaml-dev"),
     library("CMicroHTTP", pkgConfig: "libmicrohttpd", debian: "libmicrohttpd-dev"),
+    library("CCurl", pkgConfig: "libcurl", debian: "libcurl4-openssl-dev"),
     .target(name: "CLinux", path: "Sources/Base/CLinux", cSettings: [.define("_GNU_SOURCE")]),
     .target(name: "CSockets", path: "Sources/Base/CSockets", cSettings: [.define("_GNU_SOURCE")]),
 
@@ -233,8 +234,11 @@ let targets: [Target] = [
     module("Sources/Clients/Compose", "Bytes", "CYAML", "DriverContract", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerJSON", "Bytes", "Model", "Text", "Wire"),
     module("Sources/Clients/DockerSpecs", "Bytes", "Compose", "DockerJSON", "Model", "Registries", "Text", "Wire"),
-    module("Sources/Clients/DockerAPI", "Bytes", "DockerJSON", "DockerSpecs", "Model", "Registries", "Text", "Wire"),
-    module("Sources/Clients/Registries", "Bytes", "DockerJSON", "Model", "Text", "Wire"),
+    module(
+        "Sources/Clients/DockerAPI", "Bytes", "DockerJSON", "DockerSpecs", "HTTP", "Model", "Registries", "Text",
+        "Wire"),
+    module("Sources/Clients/Registries", "Bytes", "DockerJSON", "HTTP", "Model", "Text", "Wire"),
+    module("Sources/Clients/CurlProgram", "HTTP", "Linux", "Model", "Platform"),
     module(
         "Sources/Clients/SwarmMove", "DockerJSON", "DockerSpecs", "Model", "Queries", "SharedRules", "Store", "Text",
         "Wire"),
@@ -245,21 +249,21 @@ let targets: [Target] = [
 
     program(
         "Sources/Programs/conclave", "Admission", "Audit", "Bytes", "Causes", "Client", "CommandLine", "Compose",
-        "Cryptography", "DockerJSON", "DriverContract", "HTTP", "HostAccess", "HostChecks", "Identity", "Linux",
-        "Model", "Platform", "Provisioning", "Queries", "Registries", "Sealing", "SecretFiles", "SharedRules",
-        "Storage",
-        "Store", "SwarmMove", "TaskHelper", "Text", "WebTokens", "Wire"),
+        "Cryptography", "CurlProgram", "DockerJSON", "DriverContract", "HTTP", "HostAccess", "HostChecks", "Identity",
+        "Linux", "Model", "Platform", "Provisioning", "Queries", "Registries", "Sealing", "SecretFiles", "SharedRules",
+        "Storage", "Store", "SwarmMove", "TaskHelper", "Text", "WebTokens", "Wire"),
     program(
         "Sources/Programs/conclaved", "Bytes", "CommandLine", "ContainerRunning", "Cryptography", "GatewayRunning",
         "GrantRunning", "HookRunning", "HostAccess", "HostChecks", "HostNetworking", "Linux", "Logging", "Managing",
         "Model", "Node", "NodeAgent", "Platform", "ProcessRunning", "RaftLog", "SecretFiles", "Storage",
         "Supervision", "Text"),
     program(
-        "Sources/Programs/conclave-driver", "Bytes", "Certificates", "CommandLine", "Cryptography", "DockerJSON",
-        "DomainNames", "DriverContract", "HostChecks", "Model", "Registries", "StoreAPIs", "Text", "WebTokens"),
+        "Sources/Programs/conclave-driver", "Bytes", "CCurl", "Certificates", "CommandLine", "Cryptography",
+        "DockerJSON", "DomainNames", "DriverContract", "HTTP", "HostChecks", "Model", "Registries", "StoreAPIs", "Text",
+        "WebTokens"),
     program(
-        "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "DockerAPI", "DockerJSON", "HTTP",
-        "HTTPServing", "Linux", "Model", "Platform", "Registries", "Text", "Wire"),
+        "Sources/Programs/conclave-gateway", "Bytes", "Client", "CommandLine", "CurlProgram", "DockerAPI", "DockerJSON",
+        "HTTP", "HTTPServing", "Linux", "Model", "Platform", "Registries", "Text", "Wire"),
     program("Sources/Programs/conclave-net", "CSockets", "CommandLine", "NameService"),
     program(
         "Sources/Programs/conclave-volumes", "Bytes", "Client", "CommandLine", "HTTPServing", "Linux", "Model",
@@ -333,10 +337,10 @@ let targets: [Target] = [
     tests(
         "Fuzz", "Admission", "Adversaries", "Applying", "Audit", "Bytes", "Certificates", "ClientAPI", "CommandLine",
         "Compose", "Compression", "Conformance", "Consumers", "ContainerRunning", "Cryptography", "Dispatching",
-        "DockerAPI", "DockerJSON", "DockerSpecs", "HostAccess", "HostChecks", "Identity", "Link", "Masking", "Model",
-        "NameService", "Networking", "Noise", "Planning", "Provisioning", "Queries", "Raft", "RaftLog", "Schedules",
-        "Sealing", "SimulatedDisks", "Storage", "Store", "StoreAPIs", "Supervision", "SwarmMove", "TestSupport", "Text",
-        "UnnamedVolumes", "VolumePlugin", "WebTokens", "Wire", "Worker"),
+        "DockerAPI", "DockerJSON", "DockerSpecs", "HTTP", "HostAccess", "HostChecks", "Identity", "Link", "Masking",
+        "Model", "NameService", "Networking", "Noise", "Planning", "Provisioning", "Queries", "Raft", "RaftLog",
+        "Schedules", "Sealing", "SimulatedDisks", "Storage", "Store", "StoreAPIs", "Supervision", "SwarmMove",
+        "TestSupport", "Text", "UnnamedVolumes", "VolumePlugin", "WebTokens", "Wire", "Worker"),
     tests("Gateways", "Gateways", "Model", "Wire"),
     tests("HTTP", "Bytes", "HTTP", "TestSupport"),
     tests("HTTPServing", "HTTPServing", "Linux", "Model", "Platform", "TestSupport"),
@@ -418,9 +422,8 @@ let targets: [Target] = [
     tests("Worker", "Bytes", "Model", "TestSupport", "Wire", "Worker"),
     tests("conclave-web", "Metrics", "Model", "Text", "Wire", "conclave-web"),
     tests(
-        "conclave", "Bytes", "Client", "CommandLine", "Compose", "DockerJSON", "Linux", "Model", "Registries",
-        "TestSupport", "Text",
-        "Wire", "conclave"),
+        "conclave", "Bytes", "Client", "CommandLine", "Compose", "CurlProgram", "DockerJSON", "HTTP", "Linux", "Model",
+        "Registries", "TestSupport", "Text", "Wire", "conclave"),
     tests(
         "conclaved", "CommandLine", "Cryptography", "Logging", "Managing", "Model", "Node", "NodeAgent", "Storage",
         "conclaved"),

@@ -82,13 +82,13 @@ class Signatures(stores.MockCase):
     own_options = (("region", REGION), ("access_key_id", KEY_ID))
     own_seeds = (("secret-access-key", KEY),)
 
-    def test_curl_signs_as_botocore_does(self):
+    def test_libcurl_signs_as_botocore_does(self):
         for service, name in [("secretsmanager", 'shöp/"db"'), ("ssm", "/shop/key"), ("ecr", None)]:
             for token in [None, 200 * "Ab/+9" + "=="]:
                 self.must(service=service, name=name, seeds={"session-token": token})
                 sent = self.server.requests.pop()
                 self.assertEqual(sent.headers["X-Amz-Security-Token"], token)
-                # All that AWS wants to be signed, whatever curl says that it has signed.
+                # All that AWS wants to be signed, whatever libcurl says that it has signed.
                 wanted = ("host", "content-type", "x-amz-")
                 headers = {key: value for key, value in sent.headers.items() if key.lower().startswith(wanted)}
                 request = AWSRequest(sent.command, stores.ADDRESS + sent.path, headers, sent.body)

@@ -46,6 +46,9 @@ class Inputs(Case):
         sent = [(each["X-Vault-Namespace"], each["X-Vault-Token"].encode("latin1")) for _, each in self.server.requests]
         self.assertEqual(sent, 2 * [("team/shop", AWKWARD.encode())])
 
+    def test_a_request_needs_no_program(self):
+        self.assertEqual(self.must(variables={"PATH": "/run/absent"}).value, "hunter2")
+
     def test_requests_go_through_a_proxy(self):
         self.assertEqual(self.must(address="http://vault.test", proxy="http://127.0.0.1:8200").value, "hunter2")
         self.assertIn("http://vault.test/v1/secret/data/shop", dict(self.server.requests))
@@ -75,7 +78,7 @@ class Inputs(Case):
         result = self.refused("limits the rate", "check", SimpleNamespace(value="earlier"), code=NOT_YET)
         self.assertEqual((result.rest, len(self.server.requests)), ("900", 1))
 
-    def test_a_server_adds_no_line_to_the_configuration_of_curl(self):
+    def test_a_server_adds_no_line_to_a_request(self):
         self.server.answer = (200, json.dumps({"auth": {"client_token": "a\nverbose"}}), 0)
         self.refused("not one line", role_id="id", auth_mount="/apps/", seeds={"token": None, "secret-id": "hunter2"})
         self.assertEqual(list(dict(self.server.requests)), ["/v1/auth/apps/login"])
@@ -84,7 +87,7 @@ class Inputs(Case):
         database = {"host": "127.0.0.1", "database": "shop"}
         acme = {"names": "a.test", "provider": "exec", "email": "a@a.test", "accept_terms": "true"}
         settings = {"postgres": database | {"role": "app"}, "redis": {"host": "127.0.0.1"}, "acme": acme}
-        settings |= {"vault": self.options, "mysql": database}
+        settings |= {"mysql": database}
         cases = [
             ("postgres", "psql", "psql (PostgreSQL) 9.6.24", "9.6.24"),
             ("postgres", "psql", "psql (PostgreSQL) 19beta1 (Debian 19~beta1-1.pgdg12+1)", None),
@@ -92,7 +95,6 @@ class Inputs(Case):
             ("redis", "redis-cli", "valkey-cli 9.1.2", None),
             ("mysql", "mysql", "/opt/8.0/mysql  Ver 14.14 Distrib 5.6.51, for Linux (x86_64)", "5.6.51"),
             ("mysql", "mysql", "/opt/1.0/mysql from 11.8.3-MariaDB, client 15.2 for debian-linux-gnu", None),
-            ("vault", "curl", "curl 7.29.0 (x86_64-redhat-linux-gnu) libcurl/7.29.0", "7.29.0"),
             ("acme", "lego", "lego version 3.9.0 linux/amd64", "3.9.0"),
             ("acme", "lego", "lego version v6.0.0+dev-release linux/amd64", "6.0.0"),
             ("acme", "lego", "lego version dev linux/amd64", None),
@@ -100,8 +102,8 @@ class Inputs(Case):
         ]
         for self.driver, name, answer, unsuitable in cases:
             self.options = settings[self.driver]
-            self.fields = {"acme": "certificate", "vault": ""}.get(self.driver, "username")
-            self.seeds = {"acme": {"account": 32 * "17"}, "vault": {"token": AWKWARD}}.get(self.driver, {})
+            self.fields = {"acme": "certificate"}.get(self.driver, "username")
+            self.seeds = {"acme": {"account": 32 * "17"}}.get(self.driver, {})
             variables = stand_in(name, f'#!/bin/sh\ncase "$*" in *version) echo "{answer}" ;; *) exit 1 ;; esac')
             if name == "openssl":
                 variables["PATH"] = stand_in("lego", "#!/bin/sh")["PATH"].split(":")[0] + ":" + variables["PATH"]
@@ -126,9 +128,9 @@ class Inputs(Case):
         )
         self.refused("ttl does not apply", ttl="1h")
         self.refused("can't read /run/absent", ca_file="/run/absent")
-        self.refused("apt install curl", variables={"PATH": "/run/absent"})
         self.assertEqual(self.server.requests, [])
         self.driver, self.options, self.seeds = "redis", {"host": "127.0.0.1"}, {}
+        self.refused("apt install redis-tools", variables={"PATH": "/run/absent"})
         self.refused("1 to 65535", port=65536)
         self.refused("not HOST or HOST:PORT", host="127.0.0.1:0")
         self.refused("must be one of true, false", save="perhaps")

@@ -94,6 +94,8 @@ class Site(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.server.paths.append(self.path)
         document = self.server.documents.get(self.path, 404)
+        if document is None:
+            return  # The connection ends without an answer.
         data = document if isinstance(document, bytes) else json.dumps(document).encode()
         self.send_response(document if isinstance(document, int) else 200)
         self.send_header("Location", "/elsewhere")
@@ -158,7 +160,12 @@ class Documents(Case):
             self.check_fails(words)
         self.assertEqual(set(self.server.paths), {CONFIGURATION, KEYS})
         self.check_fails("can't be reached", url="http://127.0.0.1:9", code=AWAY)
-        self.check_fails("killed by signal", variables=stand_in("curl", "#!/bin/sh\nkill $$"))
+        self.server.documents = sound | {KEYS: None}
+        self.check_fails("can't be reached", code=AWAY)
+
+    def test_a_killed_client_is_named(self):
+        self.options, self.seeds = {"url": "https://id.test"}, {}
+        self.refused("killed by signal", variables=stand_in("openssl", "#!/bin/sh\nkill $$"))
 
     def test_loopback_is_never_asked_through_a_proxy(self):
         self.serve("http://127.0.0.1:8400/a")

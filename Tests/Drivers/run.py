@@ -1,6 +1,6 @@
 """Tests conclave-driver against real servers, in namespaces of its own. Needs root.
 
-run.py PROGRAM postgres | mariadb | redis_server | vault | acme | inputs | issuer | stores | imitated_aws
+run.py PROGRAM postgres | mariadb | redis_server | vault | acme | inputs | issuer | stores | imitated_aws | web
 
 $VAULT names Vault's program. With $MYSQL, the folder of MySQL's programs, `mariadb` runs against MySQL. $PROGRAMS lists
 folders, as $PATH does, whose programs replace the installed ones. The driver finds no client that $HIDDEN names.

@@ -9,7 +9,7 @@ import urllib.parse
 
 from issuer import SUBJECT, identity_token
 from mock_store import SESSION, TOKEN, MockStore
-from support import AWAY, AWKWARD, NOT_YET, REFUSED, SEED_REFUSED, Case, clients, stand_in
+from support import AWAY, AWKWARD, NOT_YET, REFUSED, SEED_REFUSED, Case, libcurl_of
 
 ADDRESS = "http://127.0.0.1:8900"
 # From the API references of Secrets Manager and Systems Manager: the operations' own errors, and the common ones.
@@ -173,18 +173,15 @@ class AWS(Store, MockCase):
         self.assertEqual((managed.kind, referenced.kind, hasattr(overridden, "kind")), ("sole", "sole", False))
         self.assertLessEqual(max(int(each.refresh) for each in [managed, overridden, referenced]), 15)
 
-    def test_a_curl_that_signs_wrongly_is_refused_for_a_new_secret_and_blamed_for_a_stored_one(self):
-        def curl(version):
-            script = f'#!/bin/sh\n[ $1 = --version ] && echo curl {version} && exit\nexec {clients()}/curl "$@"'
-            return stand_in("curl", script)
-
+    def test_a_libcurl_that_signs_wrongly_is_refused_for_a_new_secret_and_blamed_for_a_stored_one(self):
         new = {"CONCLAVE_IS_NEW": "yes"}
-        self.refused("curl 7.85.0 can't sign", variables=curl("7.85.0") | new)
+        self.refused("libcurl 7.85.0 can't sign", variables=libcurl_of("7.85.0") | new)
         self.assertEqual(self.server.requests, [])
-        self.assertNotIn("warning", vars(self.must(variables=curl("7.86.0") | new)))
-        stored = self.must(variables=curl("7.81.0"))
-        self.assertTrue(stored.value == "first-value" and "install curl 7.86" in stored.warning)
-        self.fails_once("install curl 7.86", 400, {"__type": "InvalidSignatureException"}, variables=curl("7.81.0"))
+        self.assertNotIn("warning", vars(self.must(variables=libcurl_of("7.86.0") | new)))
+        stored = self.must(variables=libcurl_of("7.81.0"))
+        self.assertTrue(stored.value == "first-value" and "install libcurl 7.86" in stored.warning)
+        refusal = {"__type": "InvalidSignatureException"}
+        self.fails_once("install libcurl 7.86", 400, refusal, variables=libcurl_of("7.81.0"))
 
     def test_the_login_to_ecr_has_its_expiry(self):
         self.options |= {"service": "ecr", "name": None}
@@ -200,7 +197,7 @@ class AWS(Store, MockCase):
         self.refused("name=NAME", name=None)
         self.refused("name does not apply", service="ecr")
         self.refused("--seed secret-access-key=SECRET", seeds={"secret-access-key": None})
-        self.refused("7.86 or later", variables=stand_in("curl", "#!/bin/sh\necho curl 7.74.0"))
+        self.refused("7.86 or later", variables=libcurl_of("7.74.0"))
         self.assertEqual(self.server.requests, [])
 
 

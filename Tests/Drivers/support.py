@@ -78,15 +78,30 @@ def stand_in(name, script):
     return {"PATH": f"{program.parent}:{clients()}"}
 
 
+def libcurl_of(version):
+    """The variables with which the real libcurl reports this version."""
+    library = Path(tempfile.mkdtemp(dir="/run")) / "version.so"
+    source = f"""#include <curl/curl.h>
+        curl_version_info_data *curl_version_info(CURLversion age) {{
+            static curl_version_info_data data = {{.version = "{version}"}};
+            return &data;
+        }}"""
+    run("gcc", "-shared", "-fPIC", "-x", "c", "-o", library, "-", input=source)
+    library.parent.chmod(0o755)
+    return {"LD_PRELOAD": str(library)}
+
+
 class Case(unittest.TestCase):
     """`setUp` gives `driver`, `options`, `seeds` and `fields`. A call may change options and seeds; `None` drops one."""
 
     def step(self, step, version=None, seeds=None, fields=None, variables=None, **options):
         """The option `valid` lists the versions that should work; by default, that of a check.
 
-        The option `keys` has the signing keys that the run gets, by their files' names.
+        The option `keys` has the signing keys that the run gets, by their files' names. The option `given` is
+        the standard input of a step that gets no version.
         """
         keys = options.pop("keys", {})
+        given = options.pop("given", "")
         valid = options.pop("valid", [version] if step == "check" else [])
         folder = Path(tempfile.mkdtemp(dir="/run"))
         names = ["CONCLAVE_SECRETS", "CONCLAVE_VALUES", "CONCLAVE_OUTPUT", "CONCLAVE_VALID", "TMPDIR"]
@@ -112,7 +127,7 @@ class Case(unittest.TestCase):
             "CONCLAVE_HANDLE": getattr(version, "handle", ""),
             "CONCLAVE_HANDLES": "\n".join(f"{n} {getattr(each, 'handle', '')}" for n, each in enumerate(valid)),
         } | (variables or {})
-        value = version.value if version and step in ("prepare", "check") else ""
+        value = version.value if version and step in ("prepare", "check") else given
         user = {"user": HOOK_USER, "group": HOOK_USER, "extra_groups": []}
         done = run("/run/conclave-driver", self.driver, step, check=False, input=value, env=environment, **user)
         seen = done.stderr + "".join(path.read_text() for path in folder.glob("TMPDIR/arguments"))

@@ -3,13 +3,13 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The oldest libraries with which the complete tarball is promised to load.
+/// The oldest libraries with which the complete tarball, and the static one's driver, are promised to load.
 extension PackageTests {
     private static let olderSystem = FetchedProgram.fetchPackages(
-        named: "glibc-2.34",
+        named: "glibc-2.34-libcurl",
         [
             "sysroot_linux-64=2.34", "libstdcxx-ng=11", "libgcc-ng=11", "libsodium=1.0.18", "libuv=1.42", "yaml=0.2.5",
-            "lz4-c=1.9.3", "libzlib=1.2.11", "libmicrohttpd=0.9.75",
+            "lz4-c=1.9.3", "libzlib=1.2.11", "libmicrohttpd=0.9.75", "libcurl=7.76",
         ])
 
     @Test(
@@ -33,10 +33,20 @@ extension PackageTests {
             // The programs bind all their symbols when they start, so one start finds any that is missing.
             let started = try run(loader, options + [path, "--help"])
             #expect(started.code == 0, "\(started.all)")
+            // This libcurl has no versions of symbols, like that of most distributions.
+            #expect(!started.all.contains("libcurl.so.4: no version information"), "\(started.all)")
             #expect(started.output.contains(program))
             let libraries = try run(loader, options + ["--list", path]).lines.filter { $0.contains("=>") }
             #expect(libraries.contains { $0.contains("libc.so.6") })
             #expect(libraries.filter { !$0.contains("=> \(system)/") } == [], "\(program)")
         }
+
+        let name = "conclave-\(programVersion)-amd64-static"
+        let driver = "\(name)/bin/conclave-driver"
+        try #require(
+            try run("/bin/tar", ["-xzf", "\(try Packages.folder())/\(name).tar.gz", "-C", folder.path, driver]).code
+                == 0)
+        let version = try run(loader, options + ["\(folder.path)/\(driver)", "--version"])
+        #expect(version.all == "exit 0\nconclave-driver \(programVersion)\n")
     }
 }

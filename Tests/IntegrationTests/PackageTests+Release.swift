@@ -80,7 +80,15 @@ extension PackageTests {
                 try run("/usr/bin/sha256sum", [path]).output == "\(program.hashes?.first?.content ?? "")  \(path)\n")
             let needed = try run("/usr/bin/objdump", ["--private-headers", path]).output.matches(of: /NEEDED +(\S+)/)
                 .map { String($0.1) }
-            #expect(needed.isEmpty == isStatic)
+            let isDriver = program.name == "conclave-driver"
+            #expect(needed.isEmpty == (isStatic && !isDriver))
+            #expect(needed.contains("libcurl.so.4") == isDriver, "\(program.name)")
+            if isStatic {
+                let others = needed.filter {
+                    $0.prefixMatch(of: /libcurl|libc\.|libm\.|libstdc|libgcc_s|ld-linux/) == nil
+                }
+                #expect(others == [], "\(program.name)")
+            }
             let dynamic = libraries.map { $0.files("dynamic") }.filter { !$0.isEmpty }
             #expect(Set(needed).subtracting(dynamic.joined()) == [], "\(program.name)")
             #expect(dynamic.filter { Set($0).isDisjoint(with: needed) } == [], "\(program.name)")

@@ -141,13 +141,14 @@ struct PackageTests {
         #expect(told.hasPrefix("secret db was created") && told.count { $0 == "\n" } == 1)
     }
 
-    @Test func `the pages on installation and units work, and the static tarball needs no library`() throws {
+    @Test func `the pages on installation and units work, and the static daemon needs no library`() throws {
         let hosts = try BootedHosts(2)
         defer { hosts.tearDown() }
         try hosts.must(0, "scp -F ssh_config \(try Packages.folder())/*.tar.gz 10.0.0.12:")
         #expect(try hosts.run(2, "dpkg -s libsodium23 || dpkg -s libuv1").code != 0)
         try Tour.installation.followPages(on: hosts)
         #expect(try hosts.run(2, "ldd /usr/local/bin/conclaved").output.contains("not a dynamic executable"))
+        #expect(try hosts.must(2, "conclave-driver --version 2>&1") == "conclave-driver \(programVersion)\n")
         try hosts.must(1, "\(service) && conclave service update --constraint-add node.hostname==host2 web && \(reads)")
 
         let name = "conclave-\(programVersion)-\(Packages.architecture)"

@@ -27,8 +27,12 @@ struct ShippedDriversTests {
 
     @Test func `aws and http name each failure of a store`() throws { try expectCases("stores") }
 
+    @Test func `requests keep their bounds, and the guard sees each address that they connect to`() throws {
+        try expectCases("web")
+    }
+
     @Test(.enabled(if: try canInstallMoto(), "moto comes from PyPI"))
-    func `aws reads from moto, and curl signs as botocore does`() throws { try expectCases("imitated_aws") }
+    func `aws reads from moto, and libcurl signs as botocore does`() throws { try expectCases("imitated_aws") }
 
     @Test func `a store's values reach nginx in stages, and a deployer's driver stays off the host`() throws {
         try expectHostScenarios("stores-short")

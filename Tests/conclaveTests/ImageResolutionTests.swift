@@ -1,4 +1,6 @@
+import CurlProgram
 import DockerJSON
+import HTTP
 import Model
 import Registries
 import Testing
@@ -106,7 +108,7 @@ import Wire
     }
 
     @Test func `a registry is away only if it is silent or out of order`() {
-        func outcome(_ send: @escaping (TagLookup.Options) throws(Failure) -> RegistryResponse) -> TagLookup.Outcome {
+        func outcome(_ send: @escaping (WebRequest) throws(Failure) -> WebResponse) -> TagLookup.Outcome {
             TagLookup(image: ImageName("r.test/app:2"), login: nil, send: send).resolveTag()
         }
         for said in ["curl: (7) Failed to connect", "curl: (6) Could not resolve host", "it took too long"] {
@@ -117,7 +119,7 @@ import Wire
             let found = outcome { (_) throws(Failure) in throw Failure(.unavailable, said) }
             #expect(found == .unknown(said))
         }
-        let broken = outcome { (_) throws(Failure) in RegistryResponse(parsing: "HTTP/2 503\r\n\r\n") }
+        let broken = outcome { (_) throws(Failure) in WebResponse(parsing: "HTTP/2 503\r\n\r\n".utf8) }
         #expect(broken == .away("the registry answers with status 503"))
     }
 
@@ -138,9 +140,9 @@ import Wire
         ]
         var sent: [String] = []
         let login = RegistryLogin(server: "r.test", user: hasUser ? "ann" : nil, secret: "s3")
-        let lookup = TagLookup(image: ImageName("r.test/team/app:2"), login: login) { (options) throws(Failure) in
-            sent.append(TagLookup.configuration(options))
-            return RegistryResponse(parsing: responses.removeFirst())
+        let lookup = TagLookup(image: ImageName("r.test/team/app:2"), login: login) { (request) throws(Failure) in
+            sent.append(Curl.configuration(of: request))
+            return WebResponse(parsing: responses.removeFirst().utf8)
         }
         #expect(lookup.resolveTag() == .digest(digest))
         #expect(sent[0].hasPrefix("url = \"https://r.test/v2/team/app/manifests/2\"\nproto = \"=https\""))

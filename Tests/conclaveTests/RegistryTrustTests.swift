@@ -1,4 +1,6 @@
+import CurlProgram
 import DockerJSON
+import HTTP
 import Model
 import Testing
 import Text
@@ -12,13 +14,14 @@ import Text
     private func ask(_ image: String, _ trust: RegistryTrust, needing needed: String) -> (works: Bool, sent: [String]) {
         var sent: [String] = []
         let login = RegistryLogin(server: "", user: "ann", secret: "s3")
-        let lookup = TagLookup(image: ImageName(image), login: login, trust: trust) { (options) throws(Failure) in
-            let text = TagLookup.configuration(options)
+        let lookup = TagLookup(image: ImageName(image), login: login, trust: trust) { (request) throws(Failure) in
+            let text = Curl.configuration(of: request)
             sent.append(text)
             guard text.contains(needed) else { throw Failure(.unavailable, "curl: (60) SSL certificate problem") }
-            if text.contains("remote_ip") { return RegistryResponse(parsing: "HTTP/1.1 401 No\r\n\r\n10.1.2.3") }
             let head = text.contains("ann:s3") ? "200\r\ndocker-content-digest: \(Self.digest)" : "401"
-            return RegistryResponse(parsing: "HTTP/2 \(head)\r\n\r\n")
+            var response = WebResponse(parsing: "HTTP/2 \(head)\r\n\r\n".utf8)
+            if text.contains("remote_ip") { response.address = "10.1.2.3" }
+            return response
         }
         let works = lookup.resolveTag() == .digest(Self.digest)
         return (works, sent)

@@ -101,6 +101,7 @@ need_swift() {
 
 # g++ is needed for its library: a program with Swift's runtime built in links against it.
 BUILD_PACKAGES="libsodium-dev liblz4-dev zlib1g-dev libuv1-dev libyaml-dev libseccomp-dev libmicrohttpd-dev pkg-config g++ libc6-dev"
+BUILD_PACKAGES="$BUILD_PACKAGES libcurl4-openssl-dev"
 PACKAGE_PACKAGES="dpkg-dev binutils python3"
 # What the client's image has of Debian.
 PACKAGE_PACKAGES="$PACKAGE_PACKAGES busybox-static ca-certificates curl openssh-client socat tini"

@@ -54,7 +54,7 @@ SOAK_TESTS = [
     "Traefik loses no request",
     "the jobs for GitHub and GitLab deploy from the client's image",
     "systemd brings the daemon back after a hang, a read-only disk and a late address",
-    "aws reads from moto, and curl signs as botocore does",
+    "aws reads from moto, and libcurl signs as botocore does",
     "a store's values reach nginx in stages, and a deployer's driver stays off the host",
     "a local network survives new settings and each update, and moves as a whole",
     "strict clients accept the chains, bad input changes nothing, and a new root waits for its tasks",

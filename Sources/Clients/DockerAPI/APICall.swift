@@ -1,5 +1,6 @@
 import DockerJSON
 import DockerSpecs
+import HTTP
 import Model
 import Text
 
@@ -18,8 +19,8 @@ package final class APICall {
         case daemon(Operation)
         /// The same request, put to the node's engine.
         case engine
-        /// One run of curl with this configuration.
-        case registry(String)
+        /// A request to a registry, or to its token server.
+        case registry(WebRequest)
         /// All findings are dropped, and the route is to be advanced again after `pause`.
         case later
     }
@@ -27,7 +28,7 @@ package final class APICall {
     package enum Finding {
         case daemon(Reply)
         case engine(status: UInt32, body: [UInt8])
-        case registry(String)
+        case registry(WebResponse)
     }
 
     package enum Answer {

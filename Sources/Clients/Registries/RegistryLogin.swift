@@ -44,9 +44,7 @@ package struct RegistryLogin: Equatable {
 
     /// The host in a key of `auths`; Docker's own registry is written `https://index.docker.io/v1/`.
     package static func host(_ key: String) -> String {
-        var rest = key[...]
-        for scheme in ["https://", "http://"] where rest.hasPrefix(scheme) { rest.removeFirst(scheme.count) }
-        let host = String(rest.prefix { $0 != "/" })
+        let host = String(URLParts(key).server)
         return ["index.", "registry-1."].contains { host == $0 + ImageName.usualRegistry }
             ? ImageName.usualRegistry : host
     }

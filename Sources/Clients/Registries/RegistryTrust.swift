@@ -1,5 +1,7 @@
 import DockerJSON
+import HTTP
 import Model
+import Text
 
 /// How a host's engine trusts a registry, beyond the system's authorities.
 package struct RegistryTrust {
@@ -14,28 +16,24 @@ package struct RegistryTrust {
         self.findInsecure = findInsecure
     }
 
-    /// The sets of curl's options to try in turn: it takes one file of authorities and one client certificate at a time.
-    var verifiedOptions: [TagLookup.Options] {
-        let authorities: [TagLookup.Options] = certificates.authorities.map { [("cacert", $0)] } + [[]]
-        return authorities.flatMap { authority in clientOptions.map { authority + $0 } }
-    }
+    /// A way to set up TLS with the registry.
+    typealias Choice = (trust: WebRequest.Trust, client: WebRequest.ClientCertificate?)
 
-    var unverifiedOptions: [TagLookup.Options] { clientOptions.map { [("insecure", nil)] + $0 } }
+    /// They are tried in turn, since a request takes one file of authorities and one client certificate.
+    var verifiedChoices: [Choice] { (certificates.authorities.map { .also($0) } + [.system]).flatMap(choices) }
 
-    private var clientOptions: [TagLookup.Options] {
-        guard !certificates.clients.isEmpty else { return [[]] }
-        // curl would take a port's colon for the start of a passphrase.
-        return certificates.clients.map { client in
-            [
-                ("cert", client.certificate.map { ":\\".contains($0) ? "\\\($0)" : "\($0)" }.joined()),
-                ("key", client.key),
-            ]
+    var unverifiedChoices: [Choice] { choices(with: .anyone) }
+
+    private func choices(with trust: WebRequest.Trust) -> [Choice] {
+        guard !certificates.clients.isEmpty else { return [(trust, nil)] }
+        return certificates.clients.map {
+            (trust, WebRequest.ClientCertificate(certificate: $0.certificate, key: $0.key))
         }
     }
 
     /// Whether an insecure registry's name covers an image. Podman's may have a path, or begin with `*.`.
     static func isCovered(_ image: ImageName, by name: String) -> Bool {
         guard name.hasPrefix("*.") else { return (image.repository + "/").hasPrefix(name + "/") }
-        return image.registry.prefix { $0 != ":" }.hasSuffix(name.dropFirst())
+        return URLParts(image.registry).host.hasSuffix(name.dropFirst())
     }
 }

@@ -1,10 +1,9 @@
 import DockerJSON
+import HTTP
 import Model
 import Text
 
 /// Asks a registry for the digest of a tag. It is a `HEAD` request, which registries do not count as a pull.
-///
-/// `curl` speaks TLS, and reads its options from standard input so that no login is in an argument list.
 package struct TagLookup {
     package enum Outcome: Equatable {
         case digest(String)
@@ -40,20 +39,15 @@ package struct TagLookup {
     /// A way to speak to the registry.
     private struct Route {
         var scheme = "https"
-        /// Sets of options for TLS, of which the first that fits is used.
-        var choices: [Options]
+        /// The first that fits is used.
+        var choices: [RegistryTrust.Choice]
     }
-
-    package typealias Options = [(name: String, value: String?)]
 
     let image: ImageName
     let login: RegistryLogin?
     let trust: RegistryTrust
-    let send: (Options) throws(Failure) -> RegistryResponse
+    let send: (WebRequest) throws(Failure) -> WebResponse
 
-    package static let curl = [
-        "curl", "--disable", "--silent", "--show-error", "--include", "--globoff", "--config", "-",
-    ]
     package static let timeLimit = Duration.seconds(20)
 
     private static let accepted = [
@@ -68,10 +62,10 @@ package struct TagLookup {
         "unexpected TLS packet", " alert ",
     ]
 
-    /// - Parameter send: runs `curl` with the `configuration` of its options.
+    /// - Parameter send: fails with `unavailable` and curl's complaint if there is no response.
     package init(
         image: ImageName, login: RegistryLogin?, trust: RegistryTrust = RegistryTrust(),
-        send: @escaping (Options) throws(Failure) -> RegistryResponse
+        send: @escaping (WebRequest) throws(Failure) -> WebResponse
     ) {
         self.image = image
         self.login = login
@@ -80,7 +74,7 @@ package struct TagLookup {
     }
 
     package func resolveTag() -> Outcome {
-        let response: RegistryResponse
+        let response: WebResponse
         do throws(Failure) { response = try askRegistry() } catch { return Self.outcome(of: error) }
         if let refusal = RegistryRefusal(status: response.status) {
             return login == nil && refusal == .login ? .needsLogin : .refused(refusal)
@@ -107,7 +101,7 @@ package struct TagLookup {
 
     private var isUsual: Bool { RegistryLogin.host(image.registry) == ImageName.usualRegistry }
     /// A registry on this machine is asked without TLS first, and without a proxy.
-    private var isLocal: Bool { ["localhost", "127.0.0.1"].contains(image.registry.prefix { $0 != ":" }) }
+    private var isLocal: Bool { ["localhost", "127.0.0.1"].contains(URLParts(image.registry).host) }
 
     private var repository: String {
         let prefix = image.registry + "/"
@@ -118,15 +112,15 @@ package struct TagLookup {
     private var host: String { isUsual ? "registry-1.\(ImageName.usualRegistry)" : image.registry }
 
     /// Like an engine, falls back to an unverified certificate and then to plain HTTP, if the registry is insecure.
-    private func askRegistry() throws(Failure) -> RegistryResponse {
-        let plain = Route(scheme: "http", choices: trust.verifiedOptions)
+    private func askRegistry() throws(Failure) -> WebResponse {
+        let plain = Route(scheme: "http", choices: trust.verifiedChoices)
         if isLocal, let response = try? askForManifest(by: plain), response.status != 400 { return response }
         do throws(Failure) {
-            return try askForManifest(by: Route(choices: trust.verifiedOptions))
+            return try askForManifest(by: Route(choices: trust.verifiedChoices))
         } catch {
             guard Self.mayBeInsecure(error.message) else { throw error }
             let insecure = trust.findInsecure()
-            let unverified = Route(choices: trust.unverifiedOptions)
+            let unverified = Route(choices: trust.unverifiedChoices)
             for route in isLocal ? [unverified] : [unverified, plain] where isInsecure(among: insecure, by: route) {
                 // A server of HTTPS answers a plain request with 400.
                 if let response = try? askForManifest(by: route), response.status != 400 { return response }
@@ -144,70 +138,70 @@ package struct TagLookup {
 
     /// Lets curl resolve the registry's name, which would block a gateway's loop. No login is sent.
     private func findAddress(by route: Route) -> IPv4Address? {
-        let options: Options = [("head", nil), ("noproxy", "*"), ("ipv4", nil), ("write-out", "%{remote_ip}")]
-        let response = try? request(target("\(route.scheme)://\(host)/v2/", route) + options, by: route)
-        return response.flatMap { IPv4Address($0.body) }
+        var probe = request(for: "\(route.scheme)://\(host)/v2/", route)
+        probe.method = .head
+        probe.proxy = .direct
+        probe.asksAddress = true
+        return (try? send(probe, by: route)).flatMap { IPv4Address($0.address) }
     }
 
-    private func askForManifest(by route: Route) throws(Failure) -> RegistryResponse {
+    private func askForManifest(by route: Route) throws(Failure) -> WebResponse {
         let reference = image.digest ?? image.tag ?? "latest"
-        let head: Options =
-            target("\(route.scheme)://\(host)/v2/\(repository)/manifests/\(reference)", route)
-            + [("head", nil), ("location", nil), ("header", "Accept: \(Self.accepted)")]
-        let first = try request(head, by: route)
+        var head = request(for: "\(route.scheme)://\(host)/v2/\(repository)/manifests/\(reference)", route)
+        head.method = .head
+        head.followsRedirects = true
+        head.headers = ["Accept: \(Self.accepted)"]
+        let first = try send(head, by: route)
         guard first.status == 401 else { return first }
         guard let challenge = first.bearerChallenge else {
-            return password.isEmpty ? first : try request(head + password, by: route)
+            head.login = password
+            return password == nil ? first : try send(head, by: route)
         }
-        let grant = try request(tokenRequest(challenge, route), by: route)
-        let answer = try? JSON.read(Array(grant.body.utf8))
+        let grant = try send(tokenRequest(challenge, route), by: route)
+        let answer = try? JSON.read(grant.body)
         guard let token = answer?["token"]?.string ?? answer?["access_token"]?.string else { return grant }
-        return try request(head + [("oauth2-bearer", token)], by: route)
+        head.login = .bearer(token)
+        return try send(head, by: route)
     }
 
     /// The choice is made for each request, since the token server may have another authority than the registry.
-    private func request(_ options: Options, by route: Route) throws(Failure) -> RegistryResponse {
+    private func send(_ request: WebRequest, by route: Route) throws(Failure) -> WebResponse {
+        func send(with choice: RegistryTrust.Choice?) throws(Failure) -> WebResponse {
+            var request = request
+            request.trust = choice?.trust ?? .system
+            request.clientCertificate = choice?.client
+            return try self.send(request)
+        }
         for choice in route.choices.dropLast() {
-            do throws(Failure) { return try send(options + choice) } catch {
+            do throws(Failure) { return try send(with: choice) } catch {
                 guard Self.isOfTLS(error.message) else { throw error }
             }
         }
-        return try send(options + (route.choices.last ?? []))
+        return try send(with: route.choices.last)
     }
 
-    private func target(_ url: String, _ route: Route) -> Options {
-        let protocols = isLocal || route.scheme == "http" ? "=http,https" : "=https"
-        return [("url", url), ("proto", protocols)] + (isLocal ? [("noproxy", "*")] : [])
+    private func request(for url: String, _ route: Route) -> WebRequest {
+        var request = WebRequest(url)
+        request.needsTLS = !isLocal && route.scheme != "http"
+        if isLocal { request.proxy = .direct }
+        return request
     }
 
-    private var password: Options {
-        guard let login, let user = login.user else { return [] }
-        return [("user", "\(user):\(login.secret)")]
+    private var password: WebRequest.Login? {
+        guard let login, let user = login.user else { return nil }
+        return .password(user: user, login.secret)
     }
 
-    private func tokenRequest(_ challenge: [String: String], _ route: Route) -> Options {
-        var options = target(challenge["realm"] ?? "", route) + password
-        var fields = ["service=\(challenge["service"] ?? "")", "scope=repository:\(repository):pull"]
+    private func tokenRequest(_ challenge: [String: String], _ route: Route) -> WebRequest {
+        var request = request(for: challenge["realm"] ?? "", route)
+        request.login = password
+        let fields = [("service", challenge["service"] ?? ""), ("scope", "repository:\(repository):pull")]
         if let login, login.user == nil {
-            fields += ["grant_type=refresh_token", "client_id=conclave", "refresh_token=\(login.secret)"]
+            let refresh = [("grant_type", "refresh_token"), ("client_id", "conclave"), ("refresh_token", login.secret)]
+            request.method = .post(WebRequest.form(fields + refresh))
         } else {
-            options.append(("get", nil))
+            request.addQuery(WebRequest.form(fields))
         }
-        for field in fields { options.append(("data-urlencode", field)) }
-        return options
-    }
-
-    // MARK: - curl
-
-    /// The options as a file of curl. A registry chooses some values, which must not become options themselves.
-    package static func configuration(_ options: Options) -> String {
-        var text = ""
-        for (name, value) in options {
-            let escaped = (value ?? "").unicodeScalars.filter { $0.value >= 0x20 }.map {
-                $0 == "\"" || $0 == "\\" ? "\\\($0)" : "\($0)"
-            }
-            text += value == nil ? "\(name)\n" : "\(name) = \"\(escaped.joined())\"\n"
-        }
-        return text
+        return request
     }
 }

@@ -119,6 +119,17 @@ struct Main {
             unsafe setrlimit(Int32(resource.rawValue), &limit)
         }
         // This fails under a low limit of locked memory, and then changes nothing.
-        mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT)
+        if mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0 { unlockCode() }
+    }
+
+    /// The code of the program and its libraries would fill most of a limit of 64 MiB, and a large answer could then not be
+    /// stored. A file that is mapped read-only holds no value.
+    private static func unlockCode() {
+        let maps = String(decoding: (try? Files.readBytes(at: "/proc/self/maps")) ?? [], as: UTF8.self)
+        for fields in maps.lines.map({ $0.split(separator: " ") }) where fields.count > 5 {
+            let bounds = fields[0].split(separator: "-").compactMap { UInt($0, radix: 16) }
+            guard bounds.count == 2, !fields[1].contains("w"), fields[5].hasPrefix("/") else { continue }
+            unsafe munlock(UnsafeRawPointer(bitPattern: bounds[0]), Int(bounds[1] - bounds[0]))
+        }
     }
 }

@@ -1,12 +1,12 @@
 import DriverContract
 import Glibc
+import HTTP
 import Text
 
-/// Sends a message or a heartbeat with curl. The URL is a secret, so no error quotes it, or what curl or the server said.
+/// Sends a message or a heartbeat. The URL is a secret, so no error quotes it, or what libcurl or the server said.
 struct NotificationSender {
-    /// curl stops reading a longer answer, with the exit code `answerTooLong`; its status still counts.
+    /// A longer answer is not read, but its status still counts.
     private static let mostAnswerBytes = 65536
-    private static let answerTooLong: Int32 = 63
 
     private let url: String
 
@@ -28,15 +28,10 @@ struct NotificationSender {
     /// A check of Healthchecks that takes only POST answers a GET with 200, and ignores it. Uptime Kuma 1 refuses a POST.
     /// So a heartbeat is a POST, and a GET if that is refused.
     func sendHeartbeat() throws(Failure) {
-        let path = DriverRun.temporaryPath("answer")
-        func request(_ options: [(name: String, value: String)]) throws(Failure) -> Int {
-            try Files.writeText("", at: path)
-            return try send(options + [("output", path), ("max-filesize", "\(Self.mostAnswerBytes)")])
-        }
-        var status = try request([("data", "")])
-        if status / 100 != 2 { status = try request([]) }
-        try check(status, isOfMessage: false)
-        switch MonitorRefusal(answer: try Files.readBytes(at: path)) {
+        var answer = try send(.post(""))
+        if answer.status / 100 != 2 { answer = try send(.get) }
+        try check(answer.status, isOfMessage: false)
+        switch MonitorRefusal(answer: answer.body) {
         case nil: break
         case .unknownCheck:
             throw Failure(
@@ -61,10 +56,8 @@ struct NotificationSender {
         if format == .ntfy, message["Critical"]?.bool == true, !url.contains("priority=") {
             headers.append("Priority: high")
         }
-        let path = DriverRun.temporaryPath("body")
-        try Files.writeText(Self.body(of: message, text, as: format), at: path)
-        let status = try send(headers.map { ("header", $0) } + [("data-binary", "@\(path)"), ("output", "/dev/null")])
-        try check(status, isOfMessage: true)
+        let answer = try send(.post(Self.body(of: message, text, as: format)), headers: headers)
+        try check(answer.status, isOfMessage: true)
         return format.rawValue
     }
 
@@ -83,19 +76,17 @@ struct NotificationSender {
         return json?.text ?? text
     }
 
-    /// Returns the answer's HTTP status. No redirect is followed: a message would go where no administrator has sent it.
-    private func send(_ request: [(name: String, value: String)]) throws(Failure) -> Int {
-        let options =
-            request + [
-                ("url", url), ("proto", "=http,https"), ("write-out", "%{http_code}"),
-                ("connect-timeout", "\(ClientProgram.connectSeconds)"),
-                ("max-time", "\(2 * ClientProgram.connectSeconds)"),
-            ]
-        let result = try ClientProgram(.curl).runCurl(options)
-        guard [0, Self.answerTooLong].contains(result.exitCode), let status = Int(result.output) else {
-            throw failure(ofCurl: result.exitCode)
+    /// No redirect is followed: a message would go where no administrator has sent it.
+    private func send(_ method: WebRequest.Method, headers: [String] = []) throws(Failure) -> (
+        status: Int, body: [UInt8]
+    ) {
+        var request = WebRequest(url, method: method, headers: headers)
+        request.mostBytes = Self.mostAnswerBytes
+        switch try WebClient.send(request) {
+        case .success(let response): return (response.status, response.body)
+        case .failure(.tooLarge(let status)): return (status, [])
+        case .failure(.failed(let cause)): throw failure(of: cause)
         }
-        return status
     }
 
     private func check(_ status: Int, isOfMessage: Bool) throws(Failure) {
@@ -112,19 +103,20 @@ struct NotificationSender {
         throw Failure("the receiver answers with HTTP status \(status)", try: advice)
     }
 
-    private func failure(ofCurl code: Int32) -> Failure {
+    private func failure(of cause: WebClient.Cause) -> Failure {
         let reach = "check the URL, and that every manager can reach it"
-        return switch code {
-        case 3: Failure("the URL is malformed", try: setter)
-        case 5: Failure("the proxy's host name can't be resolved", try: "check conclaved's variable https_proxy")
-        case 6: Failure("the receiver's host name can't be resolved", try: reach)
-        case 7: Failure("the receiver refuses the connection, or no route leads to it", try: reach)
-        case 28: Failure("the receiver does not answer in time", try: reach)
-        case 60:
+        return switch cause.kind {
+        case .malformedURL: Failure("the URL is malformed", try: setter)
+        case .unknownProxy:
+            Failure("the proxy's host name can't be resolved", try: "check conclaved's variable https_proxy")
+        case .unknownHost: Failure("the receiver's host name can't be resolved", try: reach)
+        case .noConnection: Failure("the receiver refuses the connection, or no route leads to it", try: reach)
+        case .timeout: Failure("the receiver does not answer in time", try: reach)
+        case .distrust:
             Failure(
                 "the receiver's certificate is not trusted",
                 try: "check the clock, and add its authority with update-ca-certificates")
-        default: Failure("curl has failed with exit code \(code)", why: "man curl explains the code", try: reach)
+        case .other: Failure("the request to the receiver has failed", why: cause.summary, try: reach)
         }
     }
 }

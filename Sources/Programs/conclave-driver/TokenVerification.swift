@@ -3,7 +3,7 @@ import Glibc
 import Text
 import WebTokens
 
-/// Checks that an OIDC token is signed by its issuer: curl fetches the keys, and OpenSSL verifies.
+/// Checks that an OIDC token is signed by its issuer: libcurl fetches the keys, and OpenSSL verifies.
 struct TokenVerification {
     private let issuer = DriverRun.variable(TokenContract.issuer)
 

@@ -1,3 +1,4 @@
+import CurlProgram
 import DockerAPI
 import DockerJSON
 import Glibc
@@ -94,7 +95,8 @@ final class Gateway {
                 link.askDaemon(operation, caller: exchange.caller, done: done)
             }
         case .ask(.engine): EngineQuery.fetchAnswer(to: exchange, from: engine ?? "", loop, done: supply)
-        case .ask(.registry(let configuration)): runCurl(configuration, done: supply)
+        case .ask(.registry(let request)):
+            Curl.send(request, within: TagLookup.timeLimit, on: loop) { supply($0.map(APICall.Finding.registry)) }
         case .ask(.later) where call.hasEarlyHead:
             let stream = begun ?? HTTPStream()
             if begun == nil { exchange.respond(type: HTTPExchange.jsonType, stream: stream) }
@@ -122,20 +124,6 @@ final class Gateway {
             EventFeed(exchange, link, watch, format) { [view] in view?.expireView() }.startFeed(engine: engine)
         case .logs(let start, let format): LogFeed(exchange, link, start, format).startFeed()
         case .exec(let call): execs.serve(call, exchange)
-        }
-    }
-
-    private func runCurl(_ configuration: String, done: @escaping (Result<APICall.Finding, Failure>) -> Void) {
-        let deadline = loop.now + TagLookup.timeLimit
-        func awaitEnd(of curl: ChildProgram) {
-            if loop.now > deadline { curl.sendSignal(SIGKILL) }
-            guard curl.isDone else { return _ = loop.after(.milliseconds(10)) { awaitEnd(of: curl) } }
-            done(curl.complaint.map { .failure(Failure(.unavailable, $0)) } ?? .success(.registry(curl.output)))
-        }
-        do throws(Failure) {
-            awaitEnd(of: try ChildProgram.start(TagLookup.curl, reading: configuration, on: loop))
-        } catch {
-            done(.failure(error))
         }
     }
 }

@@ -4,7 +4,6 @@ package struct ClientPackage: Sendable {
     package let programs: [String]
     package let name: String
 
-    package static let curl = ClientPackage(programs: ["curl"], name: "curl")
     package static let openssl = ClientPackage(programs: ["openssl"], name: "openssl")
 
     /// The paths at which the program may be, in order, for a value of `PATH`.

@@ -17,7 +17,7 @@ package struct DriverTraits: Sendable {
     /// When the shipped program checks a credential.
     package enum Checking: Sendable { case never, onRequest, regularly }
 
-    /// The program that a shipped driver runs.
+    /// The program that a shipped driver runs; `nil`: it needs none.
     package var client: ClientPackage?
     package var authorityRole: AuthorityRole?
     /// It orders from a public authority, which takes minutes and limits the orders. So no order is repeated needlessly.
@@ -47,15 +47,15 @@ package struct DriverTraits: Sendable {
         IdentityContract.issuer: DriverTraits(client: .openssl, authorityRole: .tokenKeys, isForAdministrators: true),
         IdentityContract.token: DriverTraits(client: .openssl, authorityRole: .tokenSigner, checks: .never),
         // Each poll tries the login, so regular checks would only double the requests.
-        "aws": DriverTraits(client: .curl, checks: .onRequest, readsStore: true, avoidsHosts: true),
-        "http": DriverTraits(client: .curl, checks: .onRequest, readsStore: true, avoidsHosts: true),
+        "aws": DriverTraits(checks: .onRequest, readsStore: true, avoidsHosts: true),
+        "http": DriverTraits(checks: .onRequest, readsStore: true, avoidsHosts: true),
         "mariadb": DriverTraits(client: ClientPackage(programs: ["mariadb", "mysql"], name: "mariadb-client")),
         "mysql": DriverTraits(client: ClientPackage(programs: ["mysql", "mariadb"], name: "mariadb-client")),
-        "openbao": DriverTraits(client: .curl, readsStore: true),
+        "openbao": DriverTraits(readsStore: true),
         "postgres": DriverTraits(client: ClientPackage(programs: ["psql"], name: "postgresql-client")),
         "redis": DriverTraits(
             client: ClientPackage(programs: ["redis-cli", "valkey-cli"], name: "redis-tools"), keepsUserName: true),
-        "vault": DriverTraits(client: .curl, readsStore: true),
+        "vault": DriverTraits(readsStore: true),
     ]
 
     /// - Parameter driver: `nil`: the secret has none.

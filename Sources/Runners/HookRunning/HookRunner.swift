@@ -68,7 +68,7 @@ package final class HookRunner: Hooks {
         let folder = options.folder
         host.work.diskJob {
             let shipped = DriverTraits.shipped.filter { _, traits in
-                traits.client?.paths(in: Self.searchPath).contains { unsafe access($0, X_OK) == 0 } == true
+                traits.client?.paths(in: Self.searchPath).contains { unsafe access($0, X_OK) == 0 } ?? true
             }
             let own = ((try? files.list(folder)) ?? []).filter { $0.utf8.count <= StoreLimits.nameBytes }
             // A node's description is bounded.
@@ -186,7 +186,7 @@ package final class HookRunner: Hooks {
     /// A folder with a program `obtain` replaces the shipped driver of its name.
     private func isShipped(_ name: String) -> Bool {
         DriverTraits.of(name).holdsKey
-            || DriverTraits.of(name).client != nil && HostPath.facts(of: "\(options.folder)/\(name)/obtain") == nil
+            || DriverTraits.shipped[name] != nil && HostPath.facts(of: "\(options.folder)/\(name)/obtain") == nil
     }
 
     /// The helper's last arguments.

@@ -1,5 +1,6 @@
 import Bytes
 import DockerJSON
+import HTTP
 import Model
 
 extension FuzzTarget {
@@ -13,7 +14,7 @@ extension FuzzTarget {
             ].map { Bytes(utf8: $0) }
         },
         run: { (input) throws(Broken) in
-            let response = RegistryResponse(parsing: unsafe String(decoding: input, as: UTF8.self))
+            let response = WebResponse(parsing: unsafe [UInt8](input))
             for value in Array(response.headers.values) + Array((response.bearerChallenge ?? [:]).values) {
                 try Broken.unless(!value.utf8.contains(10), "a header spans lines")
             }

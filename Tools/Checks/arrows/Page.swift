@@ -69,7 +69,7 @@ struct Page {
     /// The one owner of each system library and of the C shim.
     static let owners = [
         "CSodium": "Cryptography", "CLZ4": "Compression", "CZlib": "Compression", "CUV": "Linux", "CLinux": "Linux",
-        "CYAML": "Compose", "CMicroHTTP": "HTTPServing", "CSockets": "conclave-net",
+        "CYAML": "Compose", "CMicroHTTP": "HTTPServing", "CSockets": "conclave-net", "CCurl": "conclave-driver",
     ]
 
     /// Modules of the toolchain that everything may import.

@@ -69,7 +69,7 @@ extension CredentialUse {
         if let range = assignedValue(["database", "dbname", "initial catalog", "d"], in: Array(text.utf8)) {
             return range.isEmpty ? nil : text.text(in: range)
         }
-        let address = text.split(separator: "://", maxSplits: 1).last?.prefix { !"?;# \"'\n".contains($0) } ?? ""
+        let address = URLParts(text).rest.prefix { !"?;# \"'\n".contains($0) }
         let path = String(address.drop { $0 != "/" }.dropFirst())
         return path.isEmpty || path.contains("/") ? nil : CredentialWords.decoded(path) ?? path
     }

@@ -116,8 +116,7 @@ struct CredentialUse {
 
     /// The host in `db`, `db:5432/shop`, `jdbc:mysql://db/shop` or `tcp(db:3306)/shop`.
     private static func host(in text: String) -> String? {
-        let rest = text.split(separator: "://", maxSplits: 1).last ?? ""
-        let name = rest.prefix { !"/?".contains($0) }.split(separator: "@").last?.trimmingPrefix("tcp(") ?? ""
+        let name = URLParts(text).server.trimmingPrefix("tcp(")
         return name.isEmpty || name.contains { " =".contains($0) } ? nil : String(name)
     }
 

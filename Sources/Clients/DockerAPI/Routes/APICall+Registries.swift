@@ -1,4 +1,5 @@
 import DockerJSON
+import HTTP
 import Model
 import Registries
 import Text
@@ -48,10 +49,9 @@ extension APICall {
             }
         }
         let lookup = TagLookup(image: image, login: RegistryLogin(header: request.registryAuth), trust: trust) {
-            [self] (options) throws(Failure) in
+            [self] (wanted) throws(Failure) in
             do {
-                if case .registry(let text) = try finding(for: .registry(TagLookup.configuration(options))) {
-                    let response = RegistryResponse(parsing: text)
+                if case .registry(let response) = try finding(for: .registry(wanted)) {
                     headers = response.headers
                     return response
                 }

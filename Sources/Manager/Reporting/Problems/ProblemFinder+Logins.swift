@@ -136,7 +136,10 @@ extension Node {
 
     /// What to do on a manager that lacks this driver or hook.
     static func cure(forLackOf program: String) -> String {
-        DriverTraits.of(program).client.map { "apt install \($0.name)" }
-            ?? "copy the folder \(program) into its --hook-dir"
+        guard let traits = DriverTraits.shipped[program] else {
+            return "copy the folder \(program) into its --hook-dir"
+        }
+        // Only a manager of an earlier release can lack a driver that runs no client.
+        return traits.client.map { "apt install \($0.name)" } ?? "upgrade Conclave"
     }
 }

@@ -68,7 +68,9 @@ struct ACMEDriver: Driver {
             )
         }
         guard run["email"].contains("@"), !run["email"].contains("/") else { throw Failure("email is not an address") }
-        guard run["server"].hasPrefix("https://") else { throw Failure("server does not begin with https://") }
+        guard ServerURL(run["server"])?.hasTLS == true else {
+            throw Failure("server does not begin with https://, or is not a URL")
+        }
         guard run["provider"] != "manual" else {
             throw Failure("the provider manual needs a person", try: "lego dnshelp lists others")
         }

@@ -18,8 +18,9 @@ struct Lego {
 
     /// The folders from lego's own down to that of the account.
     private var accountParts: [String] {
-        let host = run["server"].dropFirst("https://".count).prefix { $0 != "/" }.replacing(":", with: "_")
-        return [folder, "accounts", String(host), run["email"]]
+        let url = ServerURL(run["server"])
+        let server = [url?.host, url?.port].compactMap(\.self).joined(separator: ":")
+        return [folder, "accounts", server.replacing(":", with: "_"), run["email"]]
     }
 
     private var accountFile: String { (accountParts + ["account.json"]).joined(separator: "/") }

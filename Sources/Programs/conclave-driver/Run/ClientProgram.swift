@@ -1,7 +1,7 @@
 import DriverContract
 import Glibc
 
-/// A database's client program, or curl. Its input and output are files in the run's memory; no argument is secret.
+/// A database's client program, OpenSSL or lego. Its input and output are files in the run's memory; no argument is secret.
 struct ClientProgram {
     struct Result {
         var exitCode: Int32
@@ -9,8 +9,6 @@ struct ClientProgram {
         var errors: String
 
         var output: String { String(decoding: bytes, as: UTF8.self) }
-        /// Whether curl has ended for a certificate that fails, or for an unreadable authority.
-        var isOfDistrust: Bool { [60, 77].contains(exitCode) }
     }
 
     /// Room for several values of the largest size, escaped in JSON.
@@ -55,13 +53,6 @@ struct ClientProgram {
         return Result(
             exitCode: status >> 8, bytes: output,
             errors: String(decoding: try Files.readBytes(at: streams[2]), as: UTF8.self))
-    }
-
-    /// Runs curl with its options on standard input, where no other process sees them.
-    func runCurl(_ options: [(name: String, value: String)]) throws(Failure) -> Result {
-        try runClient(
-            ["--disable", "--silent", "--show-error", "--globoff", "--config", "-"],
-            input: options.map { "\($0.name) = \($0.value.doubleQuoted)\n" }.joined())
     }
 
     private func spawnClient(_ words: [String], environment: [String], streams: [String]) throws(Failure) -> pid_t {

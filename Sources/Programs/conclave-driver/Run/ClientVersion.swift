@@ -14,7 +14,6 @@ struct ClientVersion {
 
     /// By the program's name. Each lower limit is the first release with all that a driver uses.
     static let ranges: [String: Range] = [
-        "curl": Range(least: [7, 43]),  // data-raw
         "lego": Range(least: [4], lastMajor: 5),
         "mariadb": Range(least: [10]),
         "mysql": Range(least: [5, 7]),  // ssl-mode

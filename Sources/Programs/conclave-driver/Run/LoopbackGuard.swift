@@ -5,23 +5,22 @@ import Glibc
 enum LoopbackGuard {
     private static let isActive = !DriverRun.variable(StoreContract.avoidsLoopback).isEmpty
 
-    /// - Parameter host: a name or an address, without a port; or the path of a socket.
-    static func checkHost(_ host: some StringProtocol) throws(Failure) {
-        guard isActive, mayBeLocal(host.lowercased()) else { return }
-        throw Failure(
-            "a deployer's driver can't reach the leader's loopback, or its sockets",
-            why: "the server's address leads there, or is not a plain name or address",
-            try: "name a service of the stack or another host; or ask an administrator to set this driver")
+    static let refusal = Failure(
+        "a deployer's driver can't reach the leader's loopback, or its sockets",
+        why: "the server's address leads there, or is not a plain name or address",
+        try: "name a service of the stack or another host; or ask an administrator to set this driver")
+
+    /// Whether the driver itself may connect to a `sockaddr`.
+    static func allows(socketAddress: [UInt8], of family: Int32) -> Bool {
+        !isActive || !isLocal(socketAddress, of: family)
     }
 
-    /// - Parameter url: with or without a scheme, as curl takes that of a proxy.
-    static func checkURL(_ url: String) throws(Failure) {
-        let rest = url.firstRange(of: "://").map { url[$0.upperBound...] } ?? url[...]
-        // curl takes a scheme before one to three slashes. With fewer, the scheme would seem to be the host.
-        guard rest.firstRange(of: ":/") == nil else { return try checkHost("") }
-        let authority = rest.prefix { !"/?#".contains($0) }
-        let server = authority.split(separator: "@", omittingEmptySubsequences: false).last ?? ""
-        try checkHost(server.hasPrefix("[") ? server.dropFirst().prefix { $0 != "]" } : server.prefix { $0 != ":" })
+    /// For a server to which another program connects: a database's client, or a proxy. That program resolves the name
+    /// again, so this can only predict the address.
+    ///
+    /// - Parameter host: a name or an address, without a port; or the path of a socket.
+    static func checkHost(_ host: some StringProtocol) throws(Failure) {
+        if isActive, mayBeLocal(host.lowercased()) { throw refusal }
     }
 
     /// Clients give a meaning of their own to an empty name, to escapes, and to the names below `localhost`.
@@ -34,15 +33,25 @@ enum LoopbackGuard {
 
     private static func resolvesToLoopback(_ host: String) -> Bool {
         var first: UnsafeMutablePointer<addrinfo>? = nil
-        guard unsafe getaddrinfo(host, nil, nil, &first) == 0 else { return false }
+        // Without hints, a host that has no IPv6 address but ::1 would not resolve even that.
+        var hints = unsafe addrinfo()
+        guard unsafe getaddrinfo(host, nil, &hints, &first) == 0 else { return false }
         defer { unsafe freeaddrinfo(first) }
         var next = unsafe first
         while let entry = unsafe next?.pointee {
             let address = unsafe [UInt8](UnsafeRawBufferPointer(start: entry.ai_addr, count: Int(entry.ai_addrlen)))
-            if isLoopback(unsafe entry.ai_family == AF_INET ? address[4..<8] : address[8..<24]) { return true }
+            if isLocal(address, of: unsafe entry.ai_family) { return true }
             unsafe next = entry.ai_next
         }
         return false
+    }
+
+    private static func isLocal(_ socketAddress: [UInt8], of family: Int32) -> Bool {
+        switch family {
+        case AF_INET: isLoopback(socketAddress[4..<8])
+        case AF_INET6: isLoopback(socketAddress[8..<24])
+        default: true
+        }
     }
 
     /// The unspecified address leads to loopback too, and IPv6 can carry an IPv4 address.

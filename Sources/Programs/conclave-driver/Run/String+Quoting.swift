@@ -15,6 +15,6 @@ extension String {
         "\(quote)" + unicodeScalars.map { $0 == quote ? "\($0)\($0)" : String($0) }.joined() + "\(quote)"
     }
 
-    /// One line as one word for redis-cli, and for the option files of curl and MariaDB.
+    /// One line as one word for redis-cli, and for the option files of MariaDB.
     var doubleQuoted: String { "\"" + escaping("\"") + "\"" }
 }

@@ -1,8 +1,10 @@
 import DriverContract
+import HTTP
+import HostChecks
 import StoreAPIs
 import Text
 
-/// Values from AWS's Secrets Manager and Parameter Store, and the login to ECR. curl signs the requests.
+/// Values from AWS's Secrets Manager and Parameter Store, and the login to ECR. libcurl signs the requests.
 struct AWSDriver: Driver {
     static let values = [
         """
@@ -15,7 +17,7 @@ struct AWSDriver: Driver {
         """,
         """
         The driver logs in with an access key, or assumes a role with an identity token. The role of the manager's host \
-        is never used. Requests are signed by curl 7.86 or later.
+        is never used. Requests are signed by libcurl 7.86 or later.
         """,
     ]
     static let settings: [Setting] =
@@ -44,27 +46,30 @@ struct AWSDriver: Driver {
             throw Failure("region is not the name of a region", try: "a name such as eu-west-1")
         }
         let address = run["address"].isEmpty ? endpoint : run["address"]
-        // Older curls sign other paths than / wrongly.
-        guard address.split(separator: "/").count <= 2 else { throw Failure("address can't have a path") }
+        // Older versions of libcurl sign other paths than / wrongly.
+        guard ServerURL(address)?.path.allSatisfy({ $0 == "/" }) != false else {
+            throw Failure("address can't have a path")
+        }
         self.run = run
         self.service = service
-        let curl = try ClientProgram(of: run.driver)
-        login = try AWSLogin(run, curl: curl)
-        let signingFault = try Self.checkSigning(by: curl.version, run)
+        login = try AWSLogin(run)
+        let signingFault = try Self.checkSigning(run)
         let store = StoreKind.aws(service, assumesRole: login.assumesRole, signingFault: signingFault)
-        client = try StoreClient(run, of: store, at: address, allowsPlainHTTP: run.isOn("plain-http"), curl: curl)
+        client = try StoreClient(run, of: store, at: address, allowsPlainHTTP: run.isOn("plain-http"))
     }
 
-    /// curl signs since 7.75, but before 7.86 neither the port nor the headers with the operation and the session token.
+    /// libcurl signs since 7.75, but before 7.86 neither the port nor the headers with the operation and the session token.
     /// A secret that has got values all the same keeps trying, with a warning.
     ///
-    /// - Returns: the fault of such a curl.
-    private static func checkSigning(by version: ClientVersion, _ run: DriverRun) throws(Failure) -> Failure? {
-        guard !version.number.isEmpty, !version.isAtLeast([7, 86]) else { return nil }
+    /// - Returns: the fault of such a library.
+    private static func checkSigning(_ run: DriverRun) throws(Failure) -> Failure? {
+        let version = Checks.version(in: WebClient.version)
+        guard Checks.isVersion(version, below: [7, 86]) else { return nil }
         let fault = Failure(
-            "curl \(version.number.prefix(20)) can't sign requests to AWS correctly",
-            try: "install curl 7.86 or later on every manager; one in /usr/local/bin is used first")
-        guard version.isAtLeast([7, 75]), DriverRun.variable(StoreContract.isNew).isEmpty else { throw fault }
+            "libcurl \(version) can't sign requests to AWS correctly",
+            try: "install libcurl 7.86 or later on every manager")
+        let canSign = !Checks.isVersion(version, below: [7, 75])
+        guard canSign, DriverRun.variable(StoreContract.isNew).isEmpty else { throw fault }
         try run.report(.warning, "\(fault.what); \(fault.advice)")
         return fault
     }
@@ -107,15 +112,14 @@ struct AWSDriver: Driver {
 
     private func call(_ body: JSON) throws(Failure) -> JSON {
         let key = try login.credentials()
-        var options: StoreClient.Options = [
-            ("aws-sigv4", "aws:amz:\(run["region"]):\(service.rawValue)"),
-            ("user", "\(key.keyID):\(key.secretKey)"),
-            ("header", "X-Amz-Target: \(service.target)"),
-        ]
-        if !key.sessionToken.isEmpty { options.append(("header", "X-Amz-Security-Token: \(key.sessionToken)")) }
+        let signer = WebRequest.Login.aws(
+            keyID: key.keyID, secretKey: key.secretKey, region: run["region"], service: service.rawValue)
+        var headers = ["X-Amz-Target: \(service.target)"]
+        if !key.sessionToken.isEmpty { headers.append("X-Amz-Security-Token: \(key.sessionToken)") }
         let subject = service == .containerRegistry ? "the registry's login" : run.quotable("name") ?? "that name"
         return try client.request(
-            "", for: subject, with: options, body: body, contentType: "application/x-amz-json-1.1"
+            "", for: subject, headers: headers, login: signer, body: body.text,
+            contentType: "application/x-amz-json-1.1"
         )
         .accepted()
     }

@@ -1,4 +1,4 @@
-import Bytes
+import HTTP
 import StoreAPIs
 
 /// The key that signs a run's request to AWS: a stored one, or a temporary one that STS gives for an identity token.
@@ -17,7 +17,7 @@ enum AWSLogin {
             Setting("sts-address", "the URL of an STS other than the region's public one", defaultValue: ""),
         ]
 
-    init(_ run: DriverRun, curl: ClientProgram) throws(Failure) {
+    init(_ run: DriverRun) throws(Failure) {
         let given = ["access-key-id", "secret-access-key", "session-token", "role-arn", "sts-address"].filter {
             !run[$0].isEmpty
         }
@@ -32,7 +32,7 @@ enum AWSLogin {
             let address = run["sts-address"].isEmpty ? AWSService.tokenEndpoint(in: run["region"]) : run["sts-address"]
             let client = try StoreClient(
                 run, of: .awsTokenService(subject: token.subject), at: address ?? "", from: "sts-address",
-                allowsPlainHTTP: run.isOn("plain-http"), curl: curl)
+                allowsPlainHTTP: run.isOn("plain-http"))
             self = .role(arn: run["role-arn"], token, client)
         default:
             throw Failure(
@@ -61,8 +61,8 @@ enum AWSLogin {
             ("Action", "AssumeRoleWithWebIdentity"), ("Version", "2011-06-15"), ("RoleArn", arn),
             ("RoleSessionName", "conclave"), ("WebIdentityToken", token.text),
         ]
-        let body = form.map { name, value in "\(name)=\(Percent.encoded(value))" }.joined(separator: "&")
-        let answer = try client.request("", for: "the role", with: [("data-raw", body)])
+        let answer = try client.request(
+            "", for: "the role", body: WebRequest.form(form), contentType: "application/x-www-form-urlencoded")
         guard let credentials = STSAnswer(try answer.acceptedBytes()).credentials else {
             throw Failure("the answer of STS has no temporary key", try: "check sts-address")
         }

@@ -32,7 +32,6 @@ struct HTTPDriver: Driver {
     private let client: StoreClient
 
     init(_ run: DriverRun) throws(Failure) {
-        // curl would read a file for a header that begins with @.
         guard run["token-header"].utf8.allSatisfy(Percent.isUnreserved) else {
             throw Failure("token-header is not the name of a header", try: "a name such as X-Api-Key, without a colon")
         }
@@ -45,8 +44,7 @@ struct HTTPDriver: Driver {
         let token = try logIn() ?? run["token"]
         let header = run["token-header"]
         let scheme = header.lowercased() == "authorization" ? "Bearer " : ""
-        let login: StoreClient.Options = token.isEmpty ? [] : [("header", "\(header): \(scheme)\(token)")]
-        let answer = try request("path", with: login)
+        let answer = try request("path", headers: token.isEmpty ? [] : ["\(header): \(scheme)\(token)"])
         // The seed's login has just worked, so this says nothing about it.
         guard answer.status != 401 || run["login-path"].isEmpty else {
             throw Failure(
@@ -72,7 +70,7 @@ struct HTTPDriver: Driver {
         }
         for name in body.keys where body[name]?.string == "*" { body[name] = JSON(run["token"]) }
         let path = try run.jsonPath("login-json-path")
-        let answer = try request("login-path", with: [], body: .object(body))
+        let answer = try request("login-path", body: .object(body))
         // A store may lock an account after some wrong logins.
         guard ![400, 401, 403].contains(answer.status) else {
             throw Failure(
@@ -86,12 +84,12 @@ struct HTTPDriver: Driver {
     }
 
     /// Asks for the path in a setting. Messages omit its query, and all of it if it comes from a seed.
-    private func request(_ setting: String, with login: StoreClient.Options, body: JSON? = nil) throws(Failure)
+    private func request(_ setting: String, headers: [String] = [], body: JSON? = nil) throws(Failure)
         -> StoreAnswer
     {
         let path = String(run[setting].drop { $0 == "/" })
         let target = Percent.encoded(path) { $0 > 0x20 && $0 < 0x7f && $0 != UInt8(ascii: "#") }
         let subject = run.quotable(setting) == nil ? "its \(setting)" : "/" + String(path.prefix { $0 != "?" })
-        return try client.request(target, for: subject, with: login, body: body)
+        return try client.request(target, for: subject, headers: headers, body: body?.text)
     }
 }

@@ -7,7 +7,7 @@ extension StoreKind {
     ///
     /// - Parameters:
     ///   - assumesRole: whether the key was issued for this run, so that no seed can be at fault.
-    ///   - signingFault: the likely cause of a refused signature, if curl is known to sign wrongly.
+    ///   - signingFault: the likely cause of a refused signature, if libcurl is known to sign wrongly.
     static func aws(_ service: AWSService, assumesRole: Bool, signingFault: Failure?) -> StoreKind {
         StoreKind(
             name: "AWS",

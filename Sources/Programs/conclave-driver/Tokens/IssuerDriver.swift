@@ -8,7 +8,7 @@ struct IssuerDriver: Driver {
     static let values = [
         """
         "conclave issuer" sets this driver up for you. The secret's value is an RSA key. A check reads the public \
-        documents with curl, follows no redirect, and does not get the key.
+        documents, follows no redirect, and does not get the key.
         """
     ]
     static let settings = [Setting("url", "the URL below which the public documents are published")] + Setting.authority

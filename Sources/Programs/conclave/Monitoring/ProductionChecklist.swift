@@ -132,7 +132,7 @@ struct ProductionChecklist {
         return Item(
             name: name, lack: "the daily check can't reach \(list); for \(registry): \(why.printable)",
             advice:
-                "give each manager curl and a route to that registry; if it has an authority of its own, copy that to "
+                "give each manager a route to that registry; if it has an authority of its own, copy that to "
                 + "/etc/docker/certs.d/\(registry)/ca.crt there")
     }
 

@@ -1,4 +1,5 @@
 import Client
+import CurlProgram
 import DockerJSON
 import Linux
 import Model
@@ -18,12 +19,8 @@ extension TagLookup {
             guard session.isOnNode || login == nil else { return [] }
             return (try? session.client().localStatus().insecureRegistries) ?? []
         }
-        return TagLookup(image: image, login: login, trust: trust) { (options) throws(Failure) in
-            let answer = try ChildProgram.run(curl, input: configuration(options), limit: limit)
-            if let complaint = answer.complaint {
-                throw Failure(.unavailable, String(complaint.prefix { !$0.isNewline }))
-            }
-            return RegistryResponse(parsing: answer.output)
+        return TagLookup(image: image, login: login, trust: trust) { (request) throws(Failure) in
+            try Curl.send(request, within: limit)
         }.resolveTag()
     }
 

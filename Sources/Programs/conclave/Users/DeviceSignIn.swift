@@ -1,12 +1,12 @@
 import Bytes
+import CurlProgram
+import HTTP
 import Linux
 import Model
-import Registries
 import Text
 import WebTokens
 
-/// Gets a person's ID token from the firm's provider, by the device flow. The command has no TLS of its own, so curl
-/// makes the requests. It reads them from its standard input, since other accounts can see a program's arguments.
+/// Gets a person's ID token from the firm's provider, by the device flow.
 struct DeviceSignIn {
     private typealias Form = [(name: String, value: String)]
 
@@ -69,24 +69,24 @@ struct DeviceSignIn {
 
     /// Returns the JSON of an answer with any status, since the device flow's errors are answers too.
     private func ask(_ address: String, posting form: Form? = nil) throws(Failure) -> JSON {
-        var options: TagLookup.Options = [("url", address), ("header", "Accept: application/json")]
+        var request = WebRequest(address, headers: ["Accept: application/json"])
+        request.mostSeconds = 20
+        request.mostBytes = Self.answerBytes
         // Only an address on loopback has no TLS, and a proxy must not see the codes.
-        if !address.hasPrefix("https://") { options.append(("noproxy", "*")) }
+        if !address.hasPrefix("https://") { request.proxy = .direct }
         if let form {
             let fields = form + [("client_id", provider.clientID), ("client_secret", provider.clientSecret)]
-            options += fields.filter { !$0.value.isEmpty }.map { ("data", "\($0.name)=\(Percent.encoded($0.value))") }
+            request.method = .post(WebRequest.form(fields.filter { !$0.value.isEmpty }))
         }
-        let curl = try ChildProgram.run(
-            [
-                "curl", "--disable", "--silent", "--show-error", "--globoff", "--max-time", "20", "--max-filesize",
-                "\(Self.answerBytes)", "--config", "-",
-            ], input: TagLookup.configuration(options), limit: .seconds(30))
-        let limits = JSONLimits(bytes: Self.answerBytes)
-        guard curl.complaint == nil, let answer = try? JSON.read(curl.outputBytes, limits: limits) else {
-            throw Failure(
-                .unavailable, "the provider can't be asked at \(address)",
-                why: curl.complaint ?? "its answer is not JSON",
+        func silence(_ why: String) -> Failure {
+            Failure(
+                .unavailable, "the provider can't be asked at \(address)", why: why,
                 try: "again later; root on a manager needs no provider, and can use the control socket meanwhile")
+        }
+        let response: WebResponse
+        do { response = try Curl.send(request, within: .seconds(30)) } catch { throw silence(error.message) }
+        guard let answer = try? JSON.read(response.body, limits: JSONLimits(bytes: Self.answerBytes)) else {
+            throw silence("its answer is not JSON")
         }
         return answer
     }

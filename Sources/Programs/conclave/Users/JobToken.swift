@@ -1,7 +1,8 @@
 import Bytes
+import CurlProgram
+import HTTP
 import Linux
 import Model
-import Registries
 import Text
 
 /// The OIDC token of the CI job that runs this command.
@@ -25,22 +26,20 @@ enum JobToken {
                     "on GitHub, give the job \"permissions: id-token: write\"; on GitLab, declare \(variable) in id_tokens, with aud: \(audience)"
             )
         }
-        let options = [
-            ("url", "\(address)\(address.contains("?") ? "&" : "?")audience=\(audience)"),
-            ("header", "Authorization: Bearer \(bearer)"),
-        ]
-        let loop = Loop()
-        let curl = try ChildProgram.start(
-            [
-                "curl", "--disable", "--silent", "--show-error", "--fail", "--globoff", "--max-time", "20", "--retry",
-                "2", "--config", "-",
-            ],
-            reading: TagLookup.configuration(options), on: loop)
-        _ = loop.run(until: { curl.isDone }, limit: .seconds(90))
-        guard let token = (try? JSON.read(curl.output))?["value"]?.string, !token.isEmpty else {
-            throw Failure(
-                .unavailable, "GitHub has given this job no token", why: curl.complaint ?? "its answer has none")
+        var request = WebRequest(address, headers: ["Authorization: Bearer \(bearer)"])
+        request.addQuery("audience=\(audience)")
+        request.mostSeconds = 20
+        let response: WebResponse
+        do { response = try Curl.send(request, retries: 2, within: .seconds(90)) } catch {
+            throw noToken(error.message)
+        }
+        guard let token = (try? JSON.read(response.body))?["value"]?.string, !token.isEmpty else {
+            throw noToken("its answer has none")
         }
         return token
+    }
+
+    private static func noToken(_ why: String) -> Failure {
+        Failure(.unavailable, "GitHub has given this job no token", why: why)
     }
 }

@@ -15,9 +15,9 @@ struct VaultClient {
     /// Sends a POST if there is a body, and else a GET.
     func request(_ path: String, query: String = "", body: JSON? = nil) throws(Failure) -> StoreAnswer {
         let encoded = Percent.encoded(path) { Percent.isUnreserved($0) || $0 == UInt8(ascii: "/") }
-        var login: StoreClient.Options = [("header", "X-Vault-Request: true")]
-        if !namespace.isEmpty { login.append(("header", "X-Vault-Namespace: \(namespace)")) }
-        if !token.isEmpty { login.append(("header", "X-Vault-Token: \(token)")) }
-        return try client.request("v1/\(encoded)\(query)", for: path, with: login, body: body)
+        var headers = ["X-Vault-Request: true"]
+        if !namespace.isEmpty { headers.append("X-Vault-Namespace: \(namespace)") }
+        if !token.isEmpty { headers.append("X-Vault-Token: \(token)") }
+        return try client.request("v1/\(encoded)\(query)", for: path, headers: headers, body: body?.text)
     }
 }

@@ -1,22 +1,30 @@
-/// A registry's response as `curl --include` prints it; the heads of proxies and redirections before it are skipped.
-package struct RegistryResponse: Equatable, Sendable {
-    /// 0: the text is not a response.
+/// The response to a `WebRequest`.
+package struct WebResponse: Equatable, Sendable {
+    /// 0: the bytes are not a response.
     package private(set) var status = 0
     /// By their names in lowercase.
     package private(set) var headers: [String: String] = [:]
-    package private(set) var body = ""
+    package var body: [UInt8]
+    /// The server's address, if the request asked for it.
+    package var address = ""
 
-    package init(parsing text: String) {
-        var lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)[...]
-        while let first = lines.first, first.hasPrefix("HTTP/") {
-            status = first.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
+    /// Reads a response as curl passes it on. The heads of proxies and redirects before it are skipped.
+    package init(parsing bytes: some Sequence<UInt8>) {
+        var rest = ArraySlice(bytes)
+        func takeLine() -> String {
+            let line = rest.prefix { $0 != UInt8(ascii: "\n") }
+            rest = rest.dropFirst(line.count + 1)
+            return String(decoding: line.prefix { $0 != UInt8(ascii: "\r") }, as: UTF8.self)
+        }
+        while rest.starts(with: "HTTP/".utf8) {
+            status = takeLine().split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
             headers = [:]
-            while let line = lines.popFirst(), !line.isEmpty {
+            while case let line = takeLine(), !line.isEmpty {
                 let parts = line.split(separator: ":", maxSplits: 1)
                 if parts.count == 2 { headers[parts[0].lowercased()] = String(parts[1].drop { $0 == " " }) }
             }
         }
-        body = lines.joined(separator: "\n")
+        body = Array(rest)
     }
 
     /// The parameters of `WWW-Authenticate: Bearer realm="…",service="…"`; `nil`: no token is asked for.
