@@ -183,7 +183,7 @@ class Hosts(ExitStack):
         return process
 
     def start_registry(self, host):
-        command = self.command(host, f"/usr/bin/python3 {ROOT}/Tools/registry 5000 {self.folder}/registry.log")
+        command = self.command(host, f"/usr/bin/python3 {ROOT}/Tools/Fixtures/registry 5000 {self.folder}/registry.log")
         registry = self.spawn(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         print(*LOGIN.values(), file=registry.stdin, flush=True)
         assert registry.stdout.readline() == "ready\n"

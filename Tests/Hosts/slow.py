@@ -48,7 +48,7 @@ def serve_images(cluster, host, port, lines=""):
     cluster.must(
         host,
         f"printf 'ann s3cret\\n{lines}' >orders; "
-        f"setsid sh -c 'tail -f -n +1 orders | {TOP}/Tools/registry {port} registry.log >said' {DETACHED}",
+        f"setsid sh -c 'tail -f -n +1 orders | {TOP}/Tools/Fixtures/registry {port} registry.log >said' {DETACHED}",
     )
     within(30, f"{host} has a registry", lambda: cluster.run(host, f"grep {'published' if lines else 'ready'} said")[0])
 

@@ -228,7 +228,7 @@ def fresh_login():
         def use_password(password):
             put_into_mock(cluster, password)
             run(f"[ ! -e pid ] || kill $(cat pid); printf 'AWS {password}\\nmany 2\\n' >orders; rm -f said")
-            registry = f"{TOP}/Tools/registry 5000 registry.log >said"
+            registry = f"{TOP}/Tools/Fixtures/registry 5000 registry.log >said"
             run(f"setsid sh -c '(sh -c \"echo \\$\\$ >pid; exec tail -f orders\") | (sleep 2; {registry})' {DETACHED}")
             within(30, f"the registry takes only {password}", lambda: cluster.run("m1", "grep published said")[0])
 

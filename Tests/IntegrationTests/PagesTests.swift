@@ -43,7 +43,8 @@ struct ContainerPagesTests {
         defer { hosts.tearDown() }
         let tools = hosts.tools(1)
         defer { _ = try? hosts.run(1, "conclave swarm leave -f; docker swarm leave -f; \(tools)/engine stop ~/engine") }
-        try hosts.must(1, "{ echo ann s3cret; sleep infinity; } | \(tools)/registry 5000 registry.log >registry.out &")
+        try hosts.must(
+            1, "{ echo ann s3cret; sleep infinity; } | \(tools)/Fixtures/registry 5000 registry.log >registry.out &")
         try hosts.must(1, "\(tools)/engine start swarm ~/engine && ln -s ~/engine/engine.sock /run/docker.sock")
         // Conclave recognises an engine's bridge by its default name, which this bridge does not have.
         try hosts.must(1, "docker tag centos busybox && ip -4 address flush label 'cce*' && cp ../conclave-net .")

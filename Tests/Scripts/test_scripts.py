@@ -23,7 +23,7 @@ def check(files):
 
 class Checks(unittest.TestCase):
     def test_an_exempt_script_and_an_untyped_test_pass(self):
-        ran = check({"Tools/bare": UNQUOTED, "Tests/new.py": UNTYPED})
+        ran = check({"Tools/Fixtures/bare": UNQUOTED, "Tests/new.py": UNTYPED})
         self.assertEqual(ran.returncode, 0, ran.stdout)
 
     def test_each_checker_fails_the_run(self):

@@ -49,7 +49,7 @@ class Guest:
         self.debian = "12"
 
     def _call(self, verb, *words, data=b""):
-        line = [TOP / "Tools/guest", verb, self.folder, str(self.number), *words]
+        line = [TOP / "Tools/Fixtures/guest", verb, self.folder, str(self.number), *words]
         limit = 8 * PATIENCE if verb == "on" else None
         try:
             environment = os.environ | {"CONCLAVE_DEBIAN": self.debian}
@@ -178,7 +178,7 @@ def playing(kept):
         yield folder
     finally:
         if not kept:
-            subprocess.run([TOP / "Tools/guest", "stop", folder], capture_output=True, check=False)
+            subprocess.run([TOP / "Tools/Fixtures/guest", "stop", folder], capture_output=True, check=False)
             shutil.rmtree(folder, ignore_errors=True)
     print("\n".join(["failed:", *failures]) if failures else "all checks have passed")
     sys.exit(1 if failures else 0)

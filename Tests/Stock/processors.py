@@ -56,7 +56,7 @@ def check_tasks(amd, arm):
 
 def start_registry(amd, arm):
     """It runs on the arm64 host, and both hosts reach it at their loopback."""
-    arm.must("cat >/srv/registry", (TOP / "Tools/registry").read_bytes())
+    arm.must("cat >/srv/registry", (TOP / "Tools/Fixtures/registry").read_bytes())
     arm.must("cat >/srv/busybox-amd64", Path("/bin/busybox").read_bytes())
     orders = "printf 'ann x\\nplatforms /srv/busybox-amd64 /bin/busybox\\n'; sleep infinity"
     arm.must(f"""

@@ -3,9 +3,9 @@
 
 files=Tools/Demos/Alongside rotations=3
 
-# m1 is a host of Tools/rig with Docker, and host1 a Debian of Tools/hosts with systemd.
+# m1 is a host of Tools/rig with Docker, and host1 a Debian of Tools/Fixtures/hosts with systemd.
 m1() { Tools/rig on "$base" m1 env -u DOCKER_CONTEXT DOCKER_HOST="unix://$base/m1/engine/engine.sock" "$@"; }
-host1() { Tools/hosts on "$base/debian" 1 "$@"; }
+host1() { Tools/Fixtures/hosts on "$base/debian" 1 "$@"; }
 # Shows a command with the prompt of the host $1, and runs it there.
 typed() {
     echo "$1\$ ${*:2}"
@@ -27,8 +27,8 @@ processes() {
 
 # Boots Debian with this build's package, and plugs it into the switch of the rig.
 start_debian() {
-    Tools/package --debug --deb-only --out "$base" >/dev/null && Tools/hosts start "$base/debian" 1 &&
-        Tools/hosts on "$base/debian" 0 ip link set p1 netns "$(cat "$base/outside/holder")" &&
+    Tools/package --debug --deb-only --out "$base" >/dev/null && Tools/Fixtures/hosts start "$base/debian" 1 &&
+        Tools/Fixtures/hosts on "$base/debian" 0 ip link set p1 netns "$(cat "$base/outside/holder")" &&
         Tools/rig on "$base" outside ip link set p1 master switch up &&
         host1 sh -c 'ip address flush eth0 && ip address add 10.0.0.12/24 dev eth0' &&
         host1 install /dev/stdin /usr/local/bin/busybox </bin/busybox &&

@@ -224,7 +224,8 @@ class Plan:
         self.release.purpose = Purpose.BUILDING
         install = ["Tools/Testing/packages", *(["--all"] if words or self.has_heavy_steps else [])]
         self.packages = Step("packages", install, Lane.WAITING, purpose=Purpose.INSTALLING)
-        self.system = Step("the hosts' system", ["Tools/hosts", "prepare"], Lane.WAITING, after=[self.packages])
+        prepare = ["Tools/Fixtures/hosts", "prepare"]
+        self.system = Step("the hosts' system", prepare, Lane.WAITING, after=[self.packages])
         self.system.purpose = Purpose.INSTALLING
 
     @property

@@ -26,11 +26,11 @@ extension Hosts {
     }
 }
 
-/// Debian hosts with systemd and sshd, and without Swift or Conclave: `Tools/hosts`. Host 0 is the operator's machine,
+/// Debian hosts with systemd and sshd, and without Swift or Conclave: `Tools/Fixtures/hosts`. Host 0 is the operator's machine,
 /// with this build's `conclave`. The home folder of each has the packages.
 final class BootedHosts: Hosts {
     private let base = "/var/tmp/conclave-test-booted-\(UUID().uuidString.prefix(8))"
-    private static let tool = Repository.root.appending(path: "Tools/hosts").path
+    private static let tool = Repository.root.appending(path: "Tools/Fixtures/hosts").path
 
     /// Unless `asBuilt`, the first revision is a copy that differs only in its compression, and unpacks faster.
     /// `withDependencies` saves installing what the package depends on, in tests whose subject is not the installation.
@@ -47,7 +47,7 @@ final class BootedHosts: Hosts {
         }
     }
 
-    /// Runs `Tools/hosts VERB FOLDER ARGUMENT OPTION...`.
+    /// Runs `Tools/Fixtures/hosts VERB FOLDER ARGUMENT OPTION...`.
     func control(_ verb: String, _ argument: String, options: [String] = []) throws {
         let finished = try IntegrationTests.run(Self.tool, [verb, base, argument] + options)
         guard finished.code == 0 else { throw TestFailure("hosts \(verb): \(finished.all)") }

@@ -14,7 +14,7 @@ final class RealRegistry {
         host = "127.0.0.1:\(port)"
         log = URL(filePath: "\(engine.folder)/registry.log")
         let script = URL(filePath: #filePath).deletingLastPathComponent()
-            .appending(path: "../../../Tools/registry").standardized.path
+            .appending(path: "../../../Tools/Fixtures/registry").standardized.path
         let line = engine.line(script, [port, log.path])
         process.executableURL = URL(filePath: line.program)
         process.arguments = line.arguments
@@ -59,7 +59,7 @@ final class RealRegistry {
             "/usr/bin/curl", ["-sI", "-u", "\(user):\(password)", "http://\(host)/v2/busybox/manifests/1"])
         let name = "Docker-Content-Digest: "
         guard let line = answer.output.split(whereSeparator: \.isNewline).first(where: { $0.hasPrefix(name) }) else {
-            throw TestFailure("Tools/registry at \(host) gives no digest for busybox:1: \(answer.all)")
+            throw TestFailure("Tools/Fixtures/registry at \(host) gives no digest for busybox:1: \(answer.all)")
         }
         return String(line.dropFirst(name.count))
     }
@@ -68,7 +68,7 @@ final class RealRegistry {
         let said = String(decoding: output.fileHandleForReading.readData(ofLength: word.count + 1), as: UTF8.self)
         guard said == word + "\n" else {
             let end = process.isRunning ? "it runs" : "it ended with \(process.terminationStatus)"
-            throw TestFailure("Tools/registry does not say \(word) at \(host): \(end), \(said)")
+            throw TestFailure("Tools/Fixtures/registry does not say \(word) at \(host): \(end), \(said)")
         }
     }
 

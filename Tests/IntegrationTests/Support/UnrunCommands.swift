@@ -8,7 +8,7 @@ enum UnrunCommands {
     /// By a command's first words.
     private static let reasons = [
         "Tools/test": "It runs this test.",
-        "Tools/bare": "It runs Tools/test again, in a system that it downloads.",
+        "Tools/Fixtures/bare": "It runs Tools/test again, in a system that it downloads.",
         "Tools/soak": "It runs for hours.",
         "Tools/bench": "It makes a release build, and measures for up to an hour.",
         "Tools/quickstart": "It builds first. MainJobTests, StackLoginsTests and others check what it shows.",
@@ -22,9 +22,9 @@ enum UnrunCommands {
         "Tools/wire": "It builds first, and `accept` rewrites the repository. Tools/test runs `wire check`.",
         "Tools/reference": "It builds first, and `--accept` rewrites the repository. Tools/test runs the same tests.",
         "Tools/scripts": "Tools/test runs it as a step of its own.",
-        "Tools/hosts": "Pages only name it. BootedHosts runs it.",
+        "Tools/Fixtures/hosts": "Pages only name it. BootedHosts runs it.",
         "Tools/rig": "Pages only name it. Rig runs it.",
-        "Tools/guest": "It emulates whole machines, for many minutes. Tools/soak runs it.",
+        "Tools/Fixtures/guest": "It emulates whole machines, for many minutes. Tools/soak runs it.",
         "Tools/engine": "Pages only name it. RealEngine runs it, and Tools/soak fetches with it.",
         "Tools/interface": "Pages only name it. InterfaceTests runs it.",
         "Tools/site": "Pages only name it. ManualSiteTests runs it.",

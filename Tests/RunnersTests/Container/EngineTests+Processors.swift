@@ -13,8 +13,9 @@ extension EngineTests {
         let node = try ContainerNode(socket: RealEngines.socket(kind))
         let (folder, said) = (RealEngines.folder(kind), "\(node.scratch.path)/said")
         let port = try #require(text("\(folder)/registry"))
-        guard let registry = unsafe popen("\(RealEngines.tools)/registry \(port) /dev/null >\(said)", "we") else {
-            throw SystemError("start", "Tools/registry", code: errno, detail: "popen has failed")
+        guard let registry = unsafe popen("\(RealEngines.tools)/Fixtures/registry \(port) /dev/null >\(said)", "we")
+        else {
+            throw SystemError("start", "Tools/Fixtures/registry", code: errno, detail: "popen has failed")
         }
         defer { unsafe pclose(registry) }
         unsafe fputs("ann x\nplatforms /bin/busybox /bin/busybox\n", registry)
