@@ -30,6 +30,8 @@ struct ByteWindow {
         return unsafe memcmp(base, bytes, bytes.count) == 0
     }
 
+    var byteOrderMark: ByteOrderMark? { unsafe ByteOrderMark(startOf: buffer) }
+
     func equals(_ bytes: [UInt8]) -> Bool { count == bytes.count && starts(with: bytes) }
 
     /// The offset of the first `mark`, which is not empty.

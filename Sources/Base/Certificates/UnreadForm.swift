@@ -1,3 +1,5 @@
+import Bytes
+
 /// A form in which people store certificates and keys, and which `KeyMaterial` does not read.
 enum UnreadForm {
     case utf16, base64, pkcs12, openSSH, request
@@ -9,7 +11,7 @@ enum UnreadForm {
     /// Recognises a value in which no certificate and no key was found.
     init?(_ content: ByteWindow) {
         var elements = DERReader(content)
-        if content.starts(with: [0xff, 0xfe]) || content.starts(with: [0xfe, 0xff]) {
+        if content.byteOrderMark == .utf16 {
             self = .utf16
         } else if content.starts(with: Self.encodedOpening) {
             self = .base64

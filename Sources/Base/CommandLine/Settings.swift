@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 import Text
 
@@ -97,8 +98,7 @@ package struct Settings: Sendable {
     func read(_ text: String, path: String) throws(UsageError) -> [String: [Setting]] {
         var settings: [String: [Setting]] = [:]
         for (number, marked) in zip(1..., text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)) {
-            // Some editors begin a file with a byte order mark, and such files get concatenated.
-            let whole = marked.drop { $0 == "\u{feff}" }
+            let whole = FileText.withoutMarks(marked)
             func location(_ part: Substring) -> String {
                 "\(path):\(number):\(whole.distance(from: whole.startIndex, to: part.startIndex) + 1)"
             }
@@ -146,11 +146,10 @@ package struct Settings: Sendable {
         let count = unsafe Glibc.read(descriptor, &bytes, fileBytes + 1)
         guard count >= 0 else { throw failure() }
         guard count <= fileBytes else { throw UsageError("\(path) is larger than \(fileBytes) bytes") }
-        let start = Array(bytes[..<min(count, 2)])
-        guard start != [0xff, 0xfe], start != [0xfe, 0xff], !start.contains(0) else {
+        guard let text = try? FileText.read(bytes[..<count], repairing: true) else {
             throw UsageError("\(path) is in UTF-16, not UTF-8", try: "convert it with iconv -f UTF-16 -t UTF-8")
         }
-        return String(decoding: bytes[..<count], as: UTF8.self)
+        return text
     }
 }
 

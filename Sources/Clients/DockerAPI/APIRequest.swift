@@ -1,3 +1,4 @@
+import Bytes
 import DockerJSON
 import Model
 import Text
@@ -57,10 +58,10 @@ package struct APIRequest {
 
     func readBody() throws(APIError) -> JSON {
         guard !body.isEmpty else { throw APIError(400, "invalid JSON: got EOF while reading request body") }
-        guard !body.starts(with: [0xff, 0xfe]), !body.starts(with: [0xfe, 0xff]), !body.prefix(2).contains(0) else {
+        guard !FileText.isUTF16(body) else {
             throw APIError(400, "invalid JSON: the body is in UTF-16; save it as UTF-8")
         }
-        let text = body.starts(with: [0xef, 0xbb, 0xbf]) ? Array(body.dropFirst(3)) : body
+        let text = Array(FileText.content(of: body))
         do { return try JSON.read(text) } catch { throw APIError(400, "invalid JSON: \(error)") }
     }
 }

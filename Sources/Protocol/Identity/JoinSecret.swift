@@ -68,19 +68,15 @@ package struct JoinSecret: Sendable, CustomStringConvertible {
     /// Parses a token's text, ignoring a byte order mark and surrounding white space.
     ///
     /// - Throws: `IdentityError.token` with a sentence for the person who typed it.
-    package init(parsing text: UnsafeRawBufferPointer) throws(IdentityError) {
-        var start = 0
-        var end = text.count
-        if unsafe end >= 3 && text[0] == 0xef && text[1] == 0xbb && text[2] == 0xbf { start = 3 }
-        // In UTF-16 every second byte of a token is zero.
-        if unsafe end >= 6 && (text[2] == 0 && text[4] == 0 || text[3] == 0 && text[5] == 0) {
+    package init(parsing saved: UnsafeRawBufferPointer) throws(IdentityError) {
+        var rest = unsafe FileText.content(of: saved).drop { $0 <= 0x20 }
+        while let last = unsafe rest.last, last <= 0x20 { unsafe rest = rest.dropLast() }
+        let text = unsafe UnsafeRawBufferPointer(rebasing: rest)
+        let head = unsafe String(decoding: text.prefix(Self.headBytes), as: UTF8.self).uppercased()
+        guard head.hasPrefix("CNCLT-") else {
+            guard unsafe FileText.isUTF16(saved) else { throw .token("a join token begins with CNCLT-1-") }
             throw .token("the token is in UTF-16; convert it with iconv -f UTF-16 -t UTF-8")
         }
-        while unsafe start < end && text[start] <= 0x20 { start += 1 }
-        while unsafe end > start && text[end - 1] <= 0x20 { end -= 1 }
-        let text = unsafe UnsafeRawBufferPointer(rebasing: text[start..<end])
-        let head = unsafe String(decoding: text.prefix(Self.headBytes), as: UTF8.self).uppercased()
-        guard head.hasPrefix("CNCLT-") else { throw .token("a join token begins with CNCLT-1-") }
         guard head.hasPrefix("CNCLT-1-") else { throw .token("the token is from a newer version of conclave") }
         guard head == "CNCLT-1-W-" || head == "CNCLT-1-M-" else {
             throw .token("a join token is for a worker (w) or a manager (m)")

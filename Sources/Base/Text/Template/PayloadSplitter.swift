@@ -1,3 +1,5 @@
+import Bytes
+
 /// Splits a payload into texts and actions. A payload may be large, secret and in any encoding that extends ASCII, so
 /// its texts are only ranges of bytes.
 struct PayloadSplitter<Text: RandomAccessCollection<UInt8>> where Text.Index == Int {
@@ -12,7 +14,7 @@ struct PayloadSplitter<Text: RandomAccessCollection<UInt8>> where Text.Index == 
     }
 
     mutating func splitIntoPieces() throws(TextError) -> [TemplateReader.Piece] {
-        guard !text.starts(with: [0xff, 0xfe]), !text.starts(with: [0xfe, 0xff]) else {
+        guard ByteOrderMark(startOf: text) != .utf16 else {
             throw .invalid("it is in UTF-16; iconv -f UTF-16 -t UTF-8 converts it")
         }
         var pieces: [TemplateReader.Piece] = []

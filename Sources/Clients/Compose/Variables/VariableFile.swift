@@ -1,3 +1,4 @@
+import Bytes
 import Text
 
 /// Reads a file of variables as Compose does: an `env_file`, a `.env`, or a file of `--env-file`.
@@ -58,13 +59,12 @@ struct VariableFile {
         interpolation.hidesBareNames = true
         // A file without any line feed may end its lines with carriage returns alone.
         let bytes: [UInt8] = text.contains(0x0a) ? text : text.map { $0 == 0x0d ? 0x0a : $0 }
-        guard let text = String(validating: bytes, as: UTF8.self) else {
+        guard let text = try? FileText.read(bytes) else {
             throw ComposeError(Mark(name, line: 1, column: 1), "the text is not UTF-8")
         }
         rest = Substring(text).unicodeScalars
         while let first = rest.first {
-            // Some editors begin a file with a byte order mark, and such files get concatenated.
-            if first.properties.isWhitespace || first == "\u{feff}" {
+            if first.properties.isWhitespace || first == FileText.mark {
                 skipCharacter()
             } else if first == "#" {
                 _ = restOfLine()

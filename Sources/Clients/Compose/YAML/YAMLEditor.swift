@@ -1,3 +1,5 @@
+import Bytes
+
 /// Changes the text of a YAML file at single locations, so that its comments, order and layout stay.
 ///
 /// It looks at lines and indentation, and may be wrong about an unusual file: read the result again before using it.
@@ -9,18 +11,19 @@ struct YAMLEditor {
 
     private let scalars: [Unicode.Scalar]
     /// Where each line begins, with the end of the text last.
-    private var lineStarts: [Int] = []
+    private var lineStarts = [0]
     private let newline: String
+    private let hasMark: Bool
     private var edits: [Edit] = []
 
     /// `nil`: the text is not UTF-8.
     init?(_ bytes: [UInt8]) {
-        guard let text = String(validating: bytes, as: UTF8.self) else { return nil }
+        guard let text = try? FileText.read(bytes) else { return nil }
+        hasMark = ByteOrderMark(startOf: bytes) != nil
         scalars = Array(text.unicodeScalars)
         newline =
             bytes.firstRange(of: [0x0d, 0x0a]) != nil
             ? "\r\n" : bytes.contains(0x0a) || !bytes.contains(0x0d) ? "\n" : "\r"
-        lineStarts = [scalars.first == "\u{feff}" ? 1 : 0]
         for (position, scalar) in scalars.enumerated() where Self.isBreak(scalar) {
             if scalar != "\r" || scalars[(position + 1)...].first != "\n" { lineStarts.append(position + 1) }
         }
@@ -28,7 +31,7 @@ struct YAMLEditor {
     }
 
     var text: [UInt8] {
-        var result = String.UnicodeScalarView()
+        var result = String.UnicodeScalarView(hasMark ? [FileText.mark] : [])
         var position = 0
         for edit in edits.sorted(by: { $0.range.lowerBound < $1.range.lowerBound })
         where edit.range.lowerBound >= position {

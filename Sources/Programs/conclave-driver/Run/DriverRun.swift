@@ -1,3 +1,4 @@
+import Bytes
 import DriverContract
 import Glibc
 import Text
@@ -126,9 +127,9 @@ extension DriverRun {
 
     /// Drops the byte order mark and the line ends that editors add.
     static func readSeed(_ name: String, at path: String) throws(Failure) -> String {
-        var bytes = try Files.readBytes(at: path).trimmingPrefix([0xef, 0xbb, 0xbf])
+        var bytes = try Files.readBytes(at: path)[...]
         while bytes.last == 10 || bytes.last == 13 { bytes.removeLast() }
-        guard let text = String(validating: bytes, as: UTF8.self) else {
+        guard let text = try? FileText.read(bytes) else {
             throw Failure("the seed \(name) is not text in UTF-8", try: "save it as UTF-8, and update its secret")
         }
         return text

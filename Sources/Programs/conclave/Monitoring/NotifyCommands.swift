@@ -210,7 +210,7 @@ enum NotifyCommands {
 
     /// Reads the locked memory in place. The driver drops a byte order mark, and white space around the URL.
     private static func isURL(_ bytes: UnsafeRawBufferPointer) -> Bool {
-        var rest = unsafe bytes.dropFirst(bytes.starts(with: [0xef, 0xbb, 0xbf]) ? 3 : 0).drop { $0 <= 0x20 }
+        var rest = unsafe FileText.content(of: bytes).drop { $0 <= 0x20 }
         while unsafe rest.last.map({ $0 <= 0x20 }) == true { unsafe rest = rest.dropLast() }
         let hasScheme = ["https://", "http://"].contains {
             unsafe rest.count > $0.utf8.count && rest.starts(with: $0.utf8) { $0 | 0x20 == $1 }

@@ -7,12 +7,13 @@ enum StrayBytes {
 
     /// `nil`: nothing was added, or the value has several lines, or is not text.
     init?(_ value: UnsafeRawBufferPointer) {
-        let isWide = unsafe value.starts(with: [0xff, 0xfe]) || value.starts(with: [0xfe, 0xff])
+        let mark = unsafe ByteOrderMark(startOf: value)
+        let isWide = mark == .utf16
         let end = unsafe value.count - value.reversed().prefix { $0 == 0x0a || $0 == 0x0d || isWide && $0 == 0 }.count
         if isWide {
             guard unsafe value.contains(0) else { return nil }
             self = .utf16
-        } else if unsafe value.starts(with: [0xef, 0xbb, 0xbf]) {
+        } else if mark == .utf8 {
             self = .byteOrderMark
         } else if unsafe value[end...].contains(0x0d) {
             self = .carriageReturn

@@ -109,7 +109,7 @@ enum ValueInput {
             guard count < StoreLimits.configBytes else {
                 throw Failure(.invalid, "\(path.printable) has more than \(StoreLimits.configBytes - 1) bytes")
             }
-            guard let text = String(validating: buffer[..<count], as: UTF8.self), !text.utf8.contains(0) else {
+            guard let text = try? FileText.read(buffer[..<count]), !text.utf8.contains(0) else {
                 throw Failure(
                     .invalid, "\(path.printable) is not text in UTF-8",
                     try: "convert it, for example with iconv -f UTF-16 -t UTF-8")
@@ -117,7 +117,7 @@ enum ValueInput {
             // Also splits at Windows line ends, which are a single `Character`.
             // A file without any line feed may end its lines with carriage returns alone.
             let end: Character = text.utf8.contains(UInt8(ascii: "\n")) ? "\n" : "\r"
-            return text.split { $0 == end || $0 == "\r\n" }.map { String($0.drop { $0 == "\u{feff}" }) }
+            return text.split { $0 == end || $0 == "\r\n" }.map { String(FileText.withoutMarks($0)) }
         }
     }
 

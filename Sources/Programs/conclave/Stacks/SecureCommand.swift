@@ -1,4 +1,5 @@
 import Admission
+import Bytes
 import CommandLine
 import Compose
 import Model
@@ -70,7 +71,7 @@ struct SecureCommand {
         }
         let ignores = session.parsed.has("ignore-unsupported")
         files = try StackFiles(stack, ignoresUnsupported: ignores, takesSecureCopies: false, session)
-        if let other = files.files.first(where: { String(validating: $0.text, as: UTF8.self) == nil }) {
+        if let other = files.files.first(where: { (try? FileText.read($0.text)) == nil }) {
             throw Failure(.invalid, "\(other.name.printable) is not text in UTF-8", try: "save it as UTF-8")
         }
     }

@@ -1,5 +1,7 @@
+import Bytes
 import CommandLine
 import Model
+import Text
 import Wire
 
 /// The options with which an administrator demands single sign-on of a user.
@@ -45,7 +47,10 @@ enum SignOnFlags {
         provider.issuer = issuer
         provider.clientID = clientID
         if let path = parsed.text("client-secret-file") {
-            let text = String(decoding: try ValueInput.text(path, limit: 4096), as: UTF8.self)
+            let bytes = try ValueInput.text(path, limit: 4096)
+            guard let text = try? FileText.read(bytes) else {
+                throw Failure(.invalid, "\(path.printable) is not text in UTF-8", try: "save it as UTF-8")
+            }
             provider.clientSecret = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         }
         return provider
