@@ -334,7 +334,7 @@ import Wire
         }
         let managers = [1, 2, 3].map(Bench.manager)
         _ = bench.step(.redirected(Redirect { ($0.leader, $0.managers) = (managers[1], managers) }))
-        #expect(dialled() == managers[1].address && bench.agent.backOff == Agent.firstPause)
+        #expect(dialled() == managers[1].address && bench.agent.dialBackoff.pause == Agent.firstPause)
         _ = bench.step(.lost)
         #expect(dialled() == managers[2].address)
     }

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Platform
 import Worker
@@ -106,19 +107,20 @@ extension AgentDriver {
             return records.removeRecord(id) { [self] _ in discards.removeValue(forKey: id)?.done() }
         }
         discards[id]?.answered = { [self] in
-            finishDiscard(id, runner, pause: .seconds(1)) { [self] in discardAtRunners(launch, from: rest.dropFirst()) }
+            finishDiscard(id, runner) { [self] in discardAtRunners(launch, from: rest.dropFirst()) }
         }
         runner.adoptTask(launch) { [weak self] event in self?.handleTaskEvent(id, event) }
     }
 
     private func finishDiscard(
-        _ id: TaskID, _ runner: any Runner, pause: Duration, done: @escaping () -> Void
+        _ id: TaskID, _ runner: any Runner, backoff: Backoff<Duration> = AgentDriver.cleanUpBackoff,
+        done: @escaping () -> Void
     ) {
         runner.killTask(id)
         runner.cleanUp(id) { [self] result in
             if case .success = result { return done() }
-            environment.time.after(pause) { [weak self] in
-                self?.finishDiscard(id, runner, pause: min(pause * 2, .seconds(60)), done: done)
+            environment.time.after(backoff.pause) { [weak self] in
+                self?.finishDiscard(id, runner, backoff: backoff.doubled(), done: done)
             }
         }
     }

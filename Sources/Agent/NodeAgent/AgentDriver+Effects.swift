@@ -56,7 +56,7 @@ extension AgentDriver {
         case .stop(let id, let grace): runner(of: id).stopTask(id, grace: .milliseconds(grace))
         case .cleanUp(let id):
             // The task's outcome is recorded before the runner forgets it.
-            recordChange(of: id) { [self] in cleanUpTask(id, pause: .seconds(1)) }
+            recordChange(of: id) { [self] in cleanUpTask(id) }
         case .forget(let id): forgetTask(id)
         case .view(let rows, let beginsSession): networks?.takeRows(rows, beginsSession: beginsSession)
         case .awaitWithdrawal(let id): networks?.awaitRows { [weak self] in self?.stepAgent(.withdrawn(id)) }
@@ -258,8 +258,10 @@ extension AgentDriver {
 
     // MARK: - End
 
+    static let cleanUpBackoff = Backoff<Duration>(from: .seconds(1), upTo: .seconds(60))
+
     /// The runner cleans up first: nothing is wiped while a process of the task may be alive (W2).
-    private func cleanUpTask(_ id: TaskID, pause: Duration) {
+    private func cleanUpTask(_ id: TaskID, backoff: Backoff<Duration> = AgentDriver.cleanUpBackoff) {
         driven[id]?.unshown = nil
         driven[id]?.staged = nil
         runner(of: id).cleanUp(id) { [self] result in
@@ -270,8 +272,8 @@ extension AgentDriver {
             case .failure(let error):
                 // An engine that is away, as it is early in a boot, is logged once for all tasks.
                 if runner(of: id).unavailable == nil { notice("task \(id) is not cleaned up yet: \(error)") }
-                environment.time.after(pause) { [weak self] in
-                    self?.cleanUpTask(id, pause: min(pause * 2, .seconds(60)))
+                environment.time.after(backoff.pause) { [weak self] in
+                    self?.cleanUpTask(id, backoff: backoff.doubled())
                 }
             }
         }

@@ -80,7 +80,7 @@ extension AgentDriver {
                     WindowSize(rows: UInt16(clamping: size.rows), columns: UInt16(clamping: size.columns)))
             case .endInput: open.execution?.endInput()
             case .pauseOutput:
-                streamPause = Self.streamPauses.lowerBound
+                streamBackoff.reset()
                 open.execution?.pauseOutput()
             case .resumeOutput: open.execution?.resumeOutput()
             case .kill: open.execution?.kill()

@@ -11,7 +11,6 @@ extension AgentDriver {
     /// Less than the dispatcher allows, which also counts the registrations after lost connections.
     private static let descriptionsAtOnce = 5
     private static let descriptionPause = Duration.seconds(1)
-    private static let longestRetrySeconds = 16
 
     /// Sends the leader the node's description, with its current faults.
     func describeNode() {
@@ -102,9 +101,7 @@ extension AgentDriver {
     /// Calls `retry` after a pause that grows, and not while an engine that the task needs is known to be down.
     func retryLater(in id: TaskID, _ retry: @escaping (AgentDriver) -> Void) {
         guard let entry = driven[id] else { return }
-        let pause = min(1 << min(entry.retries, 8), Self.longestRetrySeconds)
-        entry.retries += 1
-        awaitEngine(of: id, after: .seconds(pause), retry)
+        awaitEngine(of: id, after: entry.retryBackoff.takePause(), retry)
     }
 
     private func awaitEngine(of id: TaskID, after pause: Duration, _ retry: @escaping (AgentDriver) -> Void) {

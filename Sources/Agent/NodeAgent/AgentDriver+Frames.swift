@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Platform
 import Wire
@@ -90,13 +91,9 @@ extension AgentDriver {
         }
     }
 
-    /// A stream that has just been paused is mostly resumed at once; one that has stalled is polled less often.
-    static let streamPauses = Duration.milliseconds(1)...Duration.milliseconds(20)
-
     func pollStreamsLater() {
         guard streamTimer == nil else { return }
-        defer { streamPause = min(streamPause * 2, Self.streamPauses.upperBound) }
-        streamTimer = environment.time.after(streamPause) { [weak self] in
+        streamTimer = environment.time.after(streamBackoff.takePause()) { [weak self] in
             self?.streamTimer = nil
             self?.linkDrained()
         }

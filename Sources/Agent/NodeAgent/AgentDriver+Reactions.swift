@@ -1,3 +1,4 @@
+import Bytes
 import Glibc
 import Model
 import Platform
@@ -53,7 +54,7 @@ extension AgentDriver {
         if result.failure?.reason.isOfNode == true {
             retryLater(in: id) { $0.stepAgent(.runner(id, .retry)) }
         } else {
-            driven[id]?.retries = 0
+            driven[id]?.retryBackoff.reset()
         }
         guard result.failure != nil, isSuspect || !runner(of: id).programRuns(id) else { return stepAgent(event) }
         environment.time.after(Self.endDelay) { [weak self] in

@@ -73,7 +73,8 @@ package final class AgentDriver {
     var questions: [UInt32: OpenQuestion] = [:]
     var lastOutputs = LastOutputs()
     var streamTimer: (any Platform.Timer)?
-    var streamPause = AgentDriver.streamPauses.lowerBound
+    /// A stream that has just been paused is mostly resumed at once; one that has stalled is polled less often.
+    var streamBackoff = Backoff<Duration>(from: .milliseconds(1), upTo: .milliseconds(20))
 
     // Tasks.
     var driven: [TaskID: DrivenTask] = [:]

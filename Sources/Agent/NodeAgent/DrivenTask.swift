@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Platform
 import Worker
@@ -25,8 +26,8 @@ final class DrivenTask {
     var unshown: (generation: UInt64, files: [PublishedFile])?
     /// The generation that the task is verifying, and its folders.
     var staged: (generation: UInt64, folders: [FileTree: String])?
-    /// How often in a row the node could not carry out the task's action.
-    var retries = 0
+    /// Grows while the node can't carry out the task's action.
+    var retryBackoff = Backoff<Duration>(from: .seconds(1), upTo: .seconds(16))
 
     // Opens of the files.
     var judge = OpenJudge()

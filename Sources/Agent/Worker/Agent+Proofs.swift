@@ -33,7 +33,7 @@ extension Agent {
         let obstacle = fault?.reason == .wrongProcessor ? nil : fault
         // A fault of the node says nothing about the successor, so the question stays open and the old task runs on.
         guard obstacle?.reason.isOfNode != true else { return postponeProofs(at: now) }
-        proofPause = Self.proofPauses.lowerBound
+        proofBackoff.reset()
         status.nextRevision = revision
         status.nextDigest = digest ?? ""
         status.nextError = obstacle?.text ?? ""
@@ -54,8 +54,7 @@ extension Agent {
 
     private mutating func postponeProofs(at now: Moment) {
         guard proofRetry == nil else { return }
-        proofRetry = now + proofPause
-        proofPause = min(proofPause * 2, Self.proofPauses.upperBound)
+        proofRetry = now + proofBackoff.takePause()
     }
 
     /// The node has dropped the registry's login, and is not told when an update no longer needs its answer. So it

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Wire
 
@@ -38,7 +39,7 @@ extension Agent {
         // A manager's link outlives a hang-up. The lease in a late answer began long before `asked` (D2).
         guard answer.number == registration || answer.number == 0 else { return }
         session = .active(answer.session)
-        backOff = Self.firstPause
+        dialBackoff.reset()
         // A new session begins with a complete assignment; the last session's numbers no longer apply.
         applied = 0
         acknowledging = 0
@@ -69,12 +70,12 @@ extension Agent {
         leader = redirect.leader
         updateManagers(redirect.managers, &effects)
         effects.append(.hangUp)
-        let pause = backOff
+        let backoff = dialBackoff
         connectionLost(at: now, &effects)
         // A leader that is known is dialled at once. No pause was made, so the next one is no longer.
         if leader != nil {
             redial = now
-            backOff = pause
+            dialBackoff = backoff
         }
     }
 
@@ -89,9 +90,8 @@ extension Agent {
         nextHeartbeat = nil
         answerDue = nil
         parts = []
-        let jitter = UInt64.random(in: 0...backOff / 2, using: &generator)
-        redial = now + .milliseconds(backOff / 2 + jitter)
-        backOff = min(backOff * 2, Self.longestPause)
+        let half = dialBackoff.takePause() / 2
+        redial = now + .milliseconds(half + UInt64.random(in: 0...half, using: &generator))
     }
 
     mutating func descriptionChanged(_ description: NodeDescription) {

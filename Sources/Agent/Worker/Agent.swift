@@ -174,7 +174,7 @@ package struct Agent {
     var leader: ManagerAddress?
     /// The manager that was dialled last.
     var dialled = NodeID.none
-    var backOff: UInt64 = Agent.firstPause
+    var dialBackoff = Backoff(from: Agent.firstPause, upTo: Agent.longestPause)
     var redial: Moment?
     var lease: Duration = .zero
     /// When the lease is believed to end; `nil`: there is none.
@@ -197,7 +197,8 @@ package struct Agent {
     var proofs: [(question: NextImage, login: SecretBox?)] = []
     /// When to ask for the proofs again that a fault of this node has left unanswered.
     var proofRetry: Moment?
-    var proofPause = Agent.proofPauses.lowerBound
+    /// Each try may be a pull, and registries count requests.
+    var proofBackoff = Backoff<Duration>(from: .seconds(10), upTo: .seconds(160))
 
     // Tasks and their configs; the dictionaries are iterated only in the order of `order`.
     var order: [TaskID] = []
@@ -330,8 +331,6 @@ extension Agent {
     /// The first pause before dialling again, doubling up to `longestPause`; a whole cluster must not dial at once.
     static let firstPause: UInt64 = 50
     static let longestPause: UInt64 = 5_000
-    /// The pause before a proof is tried again, which doubles: each try may be a pull, and registries count requests.
-    static let proofPauses = Duration.seconds(10)...Duration.seconds(160)
     /// The size of each of the two lists in a message to the dispatcher; the driver's timestamps fit into the rest.
     static let listBytes = 1 << 19
     /// How much earlier than the dispatcher the agent believes its lease to end (D2): clocks may drift.

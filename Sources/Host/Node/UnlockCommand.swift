@@ -1,3 +1,4 @@
+import Bytes
 import Cryptography
 import Model
 import Platform
@@ -36,10 +37,9 @@ final class UnlockCommand {
         func finish(_ key: AgreementKey?, _ fault: Fault?) {
             self.fault = fault
             isRunning = false
-            failures = key == nil ? min(failures + 1, 10) : 0
-            due =
-                environment.time.now
-                + (key == nil ? min(.milliseconds(500 << failures), longestPause) : Self.checkPause)
+            let backoff = Backoff(from: .seconds(1), upTo: longestPause).doubled(times: failures)
+            due = environment.time.now + (key == nil ? backoff.pause : Self.checkPause)
+            failures = key == nil ? failures + 1 : 0
             done(key)
         }
         isRunning = true

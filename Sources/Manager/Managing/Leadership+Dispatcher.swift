@@ -1,3 +1,4 @@
+import Bytes
 import ClientAPI
 import Cryptography
 import Dispatching
@@ -44,7 +45,8 @@ extension Leadership {
                 channelEnd.sendFrame(.redirect, Redirect().encoded())
             }
         case .seal(let node, let session, let requests): sealDeliveries(requests, node, session)
-        case .drain(let node, let session): awaitDrain(node, session, pause: .milliseconds(1))
+        case .drain(let node, let session):
+            awaitDrain(node, session, backoff: Backoff(from: .milliseconds(1), upTo: .milliseconds(50)))
         case .presenceChanged(let nodes): stepReconciler(.presenceChanged(nodes))
         case .commit(let node, let session, let report, let changes):
             proposeCommand(.changeTasks(ChangeTasks { $0.changes = changes })) { leadership, failure in
@@ -84,12 +86,12 @@ extension Leadership {
     }
 
     /// Polls a session's connection until it has taken its data; less and less often if the node reads slowly.
-    private func awaitDrain(_ node: NodeID, _ session: SessionID, pause: Duration) {
+    private func awaitDrain(_ node: NodeID, _ session: SessionID, backoff: Backoff<Duration>) {
         guard let channelEnd = dispatcher.channel(of: node).flatMap({ sessionChannelEnds[$0] }) else { return }
-        environment.time.after(pause) { [weak self] in
+        environment.time.after(backoff.pause) { [weak self] in
             guard let self, channelEnd.isOpen else { return }
             if channelEnd.queuedBytes <= Multiplexer.aheadBytes { return stepDispatcher(.drained(node, session)) }
-            awaitDrain(node, session, pause: min(pause * 2, .milliseconds(50)))
+            awaitDrain(node, session, backoff: backoff.doubled())
         }
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Queries
 import Store
@@ -47,7 +48,8 @@ package struct HookPacer {
     /// The pause after a run, during which the same call is not repeated.
     private struct Rest {
         var until: Moment
-        var length: Duration
+        /// Gives the rest after a further failure.
+        var backoff: Backoff<Duration>
         /// If the latest runs were all postponed, when the first of them ended.
         var postponedSince: Moment?
         /// The run after which the rest began.
@@ -71,7 +73,7 @@ package struct HookPacer {
     private static let longestPostponement = Duration.seconds(300)
     /// Starting a process takes the loop about a millisecond.
     private static let maxStartsAtOnce = 4
-    private static let longestRest = Duration.seconds(300)
+    private static let backoff = Backoff<Duration>(from: .seconds(1), upTo: .seconds(300))
 
     private var running: [SecretID: HookRun] = [:]
     private var rests: [HookCall: Rest] = [:]
@@ -149,13 +151,13 @@ package struct HookPacer {
         }
         guard ending != .postponed else {
             rests[call] = Rest(
-                until: now + .seconds(1), length: .milliseconds(500),
+                until: now + .seconds(1), backoff: Self.backoff,
                 postponedSince: rests[call]?.postponedSince ?? now, run: run)
             return
         }
-        let length = min(rests[call].map { $0.length * 2 } ?? .seconds(1), Self.longestRest)
-        let pause = ending == .refused ? LoginGuard.Refusal.hold : length
-        rests[call] = Rest(until: now + pause, length: length, run: run)
+        let backoff = rests[call]?.backoff ?? Self.backoff
+        let pause = ending == .refused ? LoginGuard.Refusal.hold : backoff.pause
+        rests[call] = Rest(until: now + pause, backoff: backoff.doubled(), run: run)
     }
 
     private func mayStart(_ run: HookRun, _ store: ReplicatedStore, at now: Moment) -> Bool {

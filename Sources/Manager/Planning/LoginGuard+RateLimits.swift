@@ -1,3 +1,4 @@
+import Bytes
 import Model
 
 // A store counts the requests of all secrets with one login together. When it asks one of them for a pause, all must keep
@@ -26,8 +27,8 @@ extension LoginGuard {
 
     /// Some quotas are counted by the hour.
     private static let longestDelaySeconds: UInt64 = 3600
-    /// If the store names no pause, ours starts at a second and doubles this many times, up to about a minute.
-    private static let maxDoublings = 6
+    /// If the store names no pause, this gives ours, in seconds.
+    private static let backoff = Backoff<UInt64>(from: 1, upTo: 64)
 
     func patience(for run: HookRun, at now: Moment) -> Patience {
         guard let limit = run.login.flatMap({ logins[$0]?.limit }), limit.isRecent(at: now) else {
@@ -35,7 +36,7 @@ extension LoginGuard {
         }
         let spent = min(Self.seconds(from: limit.since, to: now), Self.longestDelaySeconds)
         return Patience(
-            pauseSeconds: 1 << UInt64(min(limit.count, Self.maxDoublings)),
+            pauseSeconds: Self.backoff.doubled(times: limit.count).pause,
             leftSeconds: Self.longestDelaySeconds - spent)
     }
 

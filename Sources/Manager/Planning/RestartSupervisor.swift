@@ -1,3 +1,4 @@
+import Bytes
 import Model
 
 /// Decides whether a task that has ended gets a successor, and after which delay.
@@ -91,8 +92,6 @@ enum RestartSupervisor {
     static func delay(after failures: UInt32, base: UInt64) -> UInt64 {
         guard failures > 0 else { return 0 }
         let maxDelay = max(base, PlanLimits.maxRestartDelayMilliseconds)
-        let doublings = min(failures - 1, 32)
-        let (product, overflow) = base.multipliedReportingOverflow(by: 1 << UInt64(doublings))
-        return overflow ? maxDelay : min(product, maxDelay)
+        return Backoff(from: base, upTo: maxDelay).doubled(times: Int(failures) - 1).pause
     }
 }

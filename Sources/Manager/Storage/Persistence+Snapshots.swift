@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Raft
 import RaftLog
@@ -11,6 +12,7 @@ extension Persistence {
     /// Ticks until a failed snapshot is retried; doubled with each further failure, at most three times, since an
     /// attempt may take all free space for a while.
     static let ticksAfterFailure = 600
+    private static let backoff = Backoff(from: ticksAfterFailure, upTo: 8 * ticksAfterFailure)
     /// Ticks until a leader's snapshot is accepted again after one failed to load. The leader offers one every second,
     /// and each transfer costs both members.
     static let ticksAfterLoss = 100
@@ -83,7 +85,7 @@ extension Persistence {
         own = .none
         rotation?.isTakingOld = false
         // Removed secrets stay on the disk until a rotation has its snapshot, so the pause does not grow meanwhile.
-        pause = Self.ticksAfterFailure << (rotation == nil ? min(failures, 3) : 0)
+        pause = Self.backoff.doubled(times: rotation == nil ? failures : 0).pause
         failures += 1
     }
 

@@ -16,7 +16,7 @@ final class EngineWatch {
     private var stream: EngineCall?
     private var timer: (any Platform.Timer)?
     private var due = Moment.zero
-    private var pause = EngineWatch.shortestPause
+    private var backoff = Backoff(from: EngineWatch.shortestPause * 2, upTo: .seconds(60))
     private var isListing = false
     private var hasAnswered = false
     /// When the last stream ended: the next one begins with the events since.
@@ -27,7 +27,6 @@ final class EngineWatch {
     private var undecided: Set<String> = []
 
     private static let shortestPause = Duration.seconds(1)
-    private static let longestPause = Duration.seconds(60)
     private static let maxInspections = 8
 
     init(_ runner: GrantRunner) {
@@ -71,8 +70,7 @@ final class EngineWatch {
             guard let self else { return }
             isListing = false
             hasAnswered = true
-            pause = min(pause * 2, Self.longestPause)
-            survey(within: pause)
+            survey(within: backoff.takePause())
             guard isOn, case .success(let list) = answer else { return }
             let unknown = runner.reader.candidates(in: list).filter {
                 !$0.isRunning || runner.liveProcess(of: .container($0.id)) == nil
@@ -90,7 +88,7 @@ final class EngineWatch {
         // The list may be answered before the stream is open.
         let query = [("since", "\((streamEnd ?? time.wallClock).seconds)"), ("filters", JSON.object(filters).text)]
         let request = HTTPRequest(.get, "events", query: query.map { (name: $0.0, value: $0.1) })
-        pause = Self.shortestPause
+        backoff.reset()
         stream = engine.requestStream(request, silence: nil) { [weak self] event in
             guard let self else { return }
             switch event {

@@ -1,3 +1,4 @@
+import Bytes
 import Consumers
 import Model
 import Platform
@@ -9,12 +10,11 @@ final class KernelWatch {
     private unowned let runner: GrantRunner
     private var timer: (any Platform.Timer)?
     private var due = Moment.zero
-    private var pause = KernelWatch.headStart
+    private var backoff = Backoff(from: KernelWatch.headStart, upTo: .seconds(30))
 
     /// For this long after its start, a container is left to the engine, which knows more about it.
     private static let headStart = Duration.seconds(2)
     private static let shortestPause = Duration.milliseconds(300)
-    private static let longestPause = Duration.seconds(30)
 
     init(_ runner: GrantRunner) {
         self.runner = runner
@@ -22,7 +22,7 @@ final class KernelWatch {
 
     /// For when a container may be starting, or may have missed a swap.
     func searchSoon() {
-        pause = Self.headStart
+        backoff.reset()
         search(within: Self.shortestPause)
     }
 
@@ -58,8 +58,7 @@ final class KernelWatch {
             if process.age < Self.headStart { search(within: Self.headStart) } else { runner.noteState(seen) }
         }
         runner.noteContainersKnown()
-        search(within: pause)
-        pause = min(pause * 2, Self.longestPause)
+        search(within: backoff.takePause())
     }
 }
 

@@ -1,3 +1,4 @@
+import Bytes
 import Consumers
 import Glibc
 import HostAccess
@@ -16,12 +17,11 @@ final class UnitWatch {
     /// The followed units that no gate names any more.
     private var detached: Set<ConsumerID> = []
     private var timer: (any Platform.Timer)?
-    private var pause = Duration.zero
+    private var backoff = Backoff(from: .milliseconds(100), upTo: UnitWatch.passingPause)
     private var isAsking = false
     private var isDue = false
     private var lastFailure: String?
 
-    private static let shortestPause = Duration.milliseconds(100)
     private static let passingPause = Duration.seconds(2)
     private static let longestPause = Duration.seconds(60)
 
@@ -34,7 +34,7 @@ final class UnitWatch {
     }
 
     func surveyNow() {
-        pause = Self.shortestPause
+        backoff.reset()
         if isAsking { isDue = true } else { survey(after: .zero) }
     }
 
@@ -88,8 +88,8 @@ final class UnitWatch {
         }
         if exchange(&surveyed, with: Set(folders)) != Set(folders) { runner.reportAllConsumers() }
         isAsking = false
+        let pause = backoff.takePause()
         survey(after: isDue ? .zero : isPassing ? pause : Self.longestPause)
-        pause = min(pause * 2, Self.passingPause)
     }
 
     /// Stands for the main process of an init script's daemon; 0: the group is empty.

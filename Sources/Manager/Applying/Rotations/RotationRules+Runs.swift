@@ -1,3 +1,4 @@
+import Bytes
 import DriverContract
 import Model
 import SharedRules
@@ -209,8 +210,8 @@ extension Secret {
         status.failures = min(status.failures, .max - 1) + 1
         // From 30 s, an hour of failures has ten runs.
         let unit: UInt64 = !at.earlier.retriesStoresQuickly && driverTraits.readsStore ? 15_000 : 1000
-        let grown: UInt64 = unit << UInt64(min(status.failures, 20))
-        let pause = min(grown, Self.longestRetryMilliseconds, twelfthOfLifeMilliseconds ?? .max)
+        let longest = min(Self.longestRetryMilliseconds, twelfthOfLifeMilliseconds ?? .max)
+        let pause = Backoff(from: unit, upTo: longest).doubled(times: Int(status.failures)).pause
         status.retry = at.time.adding(milliseconds: isRefusal ? RotationStatus.refusalMilliseconds : pause)
         status.stamp(at)
         rotation = status

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import Store
 
@@ -7,8 +8,7 @@ import Store
 /// after it. After a failure the wait doubles from ten seconds up to five minutes, and the third failure in a row
 /// becomes a problem.
 package struct DeliveryPacer {
-    private static let firstRetry = Duration.seconds(10)
-    private static let longestRetry = Duration.seconds(300)
+    private static let backoff = Backoff<Duration>(from: .seconds(10), upTo: .seconds(300))
     private static let toleratedFailures = 2
 
     private let pause: Duration
@@ -45,7 +45,7 @@ package struct DeliveryPacer {
         isRunning = false
         guard secret.id == receiver?.id, secret.meta?.specRevision == receiver?.revision else { return false }
         failing = fault.map { (min(failing?.count ?? 0, 1000) + 1, failing?.since ?? time, $0) }
-        due = now + (failing.map { min(Self.firstRetry * (1 << min($0.count - 1, 8)), Self.longestRetry) } ?? pause)
+        due = now + (failing.map { Self.backoff.doubled(times: $0.count - 1).pause } ?? pause)
         return true
     }
 

@@ -1,3 +1,4 @@
+import Bytes
 import Model
 
 /// Decides when a manager takes its automatic backups, and keeps the cluster's record of the last outcome true.
@@ -47,7 +48,7 @@ package struct BackupTimetable {
 
     /// The delay after a failure, unless backups are due more often. It doubles with each further failure, up to an
     /// hour: a backup that does not fit fills the disk for a while.
-    private static let failurePause = Duration.seconds(300)
+    private static let backoff = Backoff<Duration>(from: .seconds(300), upTo: .seconds(3600))
     /// Seconds without a leader that do not count as a failure: a cluster needs time to start or to elect a leader.
     private static let maxMissed = 60
     /// The wait before an outcome that the cluster did not record is sent again.
@@ -59,7 +60,7 @@ package struct BackupTimetable {
     private let nodeName: String
     private var state = State.resting(until: .zero)
     private var outcome: Outcome?
-    /// Consecutive failures, at most 4.
+    /// Consecutive failures.
     private var failures = 0
     /// Consecutive attempts at a due backup that found no leader, or no complete state.
     private var missed = 0
@@ -122,8 +123,8 @@ package struct BackupTimetable {
     }
 
     private mutating func backupFailed(_ why: String, at now: Moment) -> [Effect] {
-        state = .resting(until: now + min(every, Self.failurePause * (1 << failures), .seconds(3600)))
-        failures = min(failures + 1, 4)
+        state = .resting(until: now + min(every, Self.backoff.doubled(times: failures).pause))
+        failures += 1
         return [.logFailure(why), recordOutcome(NoteBackup(.failed, reason: "\(nodeName): \(why)"))]
     }
 

@@ -34,7 +34,7 @@ struct ACMEDriver: Driver {
 
     /// Let's Encrypt allows five failed validations of a name in an hour, and five certificates for the same names in a
     /// week.
-    private static let restAfterFailure: ClosedRange<Int64> = 900...43_200
+    private static let restAfterFailure = Backoff<Int64>(from: 900, upTo: 43_200)
     private static let restAfterSuccess: Int64 = 36 * 3600
 
     private let run: DriverRun
@@ -104,9 +104,8 @@ struct ACMEDriver: Driver {
                 try: "check the spelling, or put an official build of lego 4 or 5 into /usr/local/bin on every manager")
         }
         if hasReachedAuthority {
-            let failures = min(Int64(DriverRun.variable("CONCLAVE_FAILURES")) ?? 0, 10)
-            try run.report(
-                .rest, "\(min(Self.restAfterFailure.lowerBound << failures, Self.restAfterFailure.upperBound))")
+            let failures = Int(DriverRun.variable("CONCLAVE_FAILURES")) ?? 0
+            try run.report(.rest, "\(Self.restAfterFailure.doubled(times: failures).pause)")
         }
         return Failure("lego got no certificate", why: String(cause.prefix(400)))
     }

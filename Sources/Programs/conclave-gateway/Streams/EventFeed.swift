@@ -21,11 +21,10 @@ final class EventFeed {
     private var isAnswered = false
     /// How many of the two event sources, cluster and engine, are still open.
     private var openSources = 0
-    private var pause = DaemonLink.retryPause
+    private var backoff = Backoff(from: DaemonLink.retryPause, upTo: .seconds(2))
 
     /// A client that leaves more than this unread loses its stream.
     private static let backlogBytes = 2 << 20
-    private static let longestPause = Duration.seconds(2)
 
     init(
         _ exchange: HTTPExchange, _ link: DaemonLink, _ watch: WatchEvents, _ format: EventFormat,
@@ -70,7 +69,7 @@ final class EventFeed {
     private func passOn(_ message: FramedMessage) throws(Failure) {
         guard let reply = try Reply(message), case .events(let list)? = reply.result else { return }
         beginAnswer()
-        pause = DaemonLink.retryPause
+        backoff.reset()
         for line in cursor.advance(over: list, at: reply.index).events.compactMap(format.line) {
             clusterChanged()
             writeLine(line)
@@ -86,8 +85,7 @@ final class EventFeed {
             return sourceEnded()
         }
         cursor.resumeStream()
-        link.loop.after(pause) { self.followCluster() }
-        pause = min(pause * 2, Self.longestPause)
+        link.loop.after(backoff.takePause()) { self.followCluster() }
     }
 
     private func followEngine(_ path: String) {

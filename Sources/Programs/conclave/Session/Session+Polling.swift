@@ -1,3 +1,4 @@
+import Bytes
 import Client
 import CommandLine
 import Glibc
@@ -29,7 +30,7 @@ extension Session {
         let timeout = client.timeout
         defer { client.timeout = timeout }
         let limit = ContinuousClock.now + (longest ?? timeout)
-        var pause = firstPause
+        var backoff = Backoff(from: firstPause, upTo: .milliseconds(100))
         var missing = ""
         while true {
             var asking = Duration.zero
@@ -49,8 +50,7 @@ extension Session {
                 if missing.isEmpty || error.code != .timedOut { missing = error.message }
             }
             guard ContinuousClock.now < limit else { return missing }
-            usleep(UInt32(max(pause, min(asking * 4, .seconds(1))) / .microseconds(1)))
-            pause = min(pause * 2, .milliseconds(100))
+            usleep(UInt32(max(backoff.takePause(), min(asking * 4, .seconds(1))) / .microseconds(1)))
         }
     }
 

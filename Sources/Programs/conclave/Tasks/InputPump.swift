@@ -34,15 +34,13 @@ final class InputPump: ConnectionEvents {
         guard !isPaused, daemon.heldBytes(of: stream) > Limits.initialCredit else { return }
         isPaused = true
         source?.pause()
-        resumeWhenDrained(after: .milliseconds(1))
+        resumeWhenDrained(Backoff(from: .milliseconds(1), upTo: .milliseconds(20)))
     }
 
-    private func resumeWhenDrained(after pause: Duration) {
-        time.after(pause) { [weak self] in
+    private func resumeWhenDrained(_ backoff: Backoff<Duration>) {
+        time.after(backoff.pause) { [weak self] in
             guard let self else { return }
-            guard daemon.heldBytes(of: stream) == 0 else {
-                return resumeWhenDrained(after: min(pause * 2, .milliseconds(20)))
-            }
+            guard daemon.heldBytes(of: stream) == 0 else { return resumeWhenDrained(backoff.doubled()) }
             isPaused = false
             source?.resume()
         }
