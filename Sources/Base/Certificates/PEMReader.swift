@@ -15,8 +15,6 @@ struct PEMReader {
     private static let opening = Array("-----BEGIN ".utf8)
     private static let closing = Array("-----END ".utf8)
     private static let maxLabelBytes = 64
-    /// The value of each digit of base64; 255 for other bytes.
-    fileprivate static let digitValues = (0...UInt8.max).map { UInt8(Base64.digits.firstIndex(of: $0) ?? 255) }
 
     private var rest: ByteWindow
     private var hasTakenBlock = false
@@ -77,22 +75,17 @@ extension PEMReader.Block {
         var count = 0
         var offset = 0
         let decoded = unsafe SecretBytes(count: body.count / 4 * 3 + 3) { output in
-            var bits: UInt32 = 0
-            var bitCount: UInt32 = 0
-            let values = PEMReader.digitValues
+            var decoder = Base64.Decoder()
+            let alphabet = Base64.Alphabet.standard
             while let byte = body[offset] {
-                let value = values[Int(byte)]
-                if value < 64 {
-                    bits = bits << 6 | UInt32(value)
-                    bitCount += 6
-                    if bitCount >= 8 {
-                        bitCount -= 8
-                        unsafe output[count] = UInt8(truncatingIfNeeded: bits >> bitCount)
+                if let value = alphabet.value(of: byte) {
+                    if let decoded = decoder.takeValue(value) {
+                        unsafe output[count] = decoded
                         count += 1
                     }
                 } else if byte == UInt8(ascii: "\\") {
                     if let next = body[offset + 1], "nrt".utf8.contains(next) { offset += 1 }
-                } else if byte > 0x20, byte != UInt8(ascii: "=") {
+                } else if byte > 0x20, byte != Base64.padding {
                     return
                 }
                 offset += 1

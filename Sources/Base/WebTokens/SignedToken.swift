@@ -50,10 +50,6 @@ package struct SignedToken {
 
     /// Reads base64url without padding.
     static func bytes(_ text: String) -> [UInt8]? {
-        guard !text.utf8.contains(where: "+/= \t\r\n".utf8.contains) else { return nil }
-        let usual = text.utf8.map {
-            $0 == UInt8(ascii: "-") ? UInt8(ascii: "+") : $0 == UInt8(ascii: "_") ? UInt8(ascii: "/") : $0
-        }
-        return Base64.bytes(String(decoding: usual, as: UTF8.self) + String(repeating: "=", count: -usual.count & 3))
+        text.utf8.contains(Base64.padding) ? nil : Base64.bytes(text, in: .url)
     }
 }

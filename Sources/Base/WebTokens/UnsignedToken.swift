@@ -17,6 +17,6 @@ package struct UnsignedToken {
 
     /// Writes base64url without padding.
     static func base64URL(_ bytes: [UInt8]) -> String {
-        Base64.text(Bytes(bytes)).replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
+        Base64.text(Bytes(bytes), in: .url, ending: .unpadded)
     }
 }

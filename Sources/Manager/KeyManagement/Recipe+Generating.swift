@@ -28,14 +28,14 @@ extension Recipe {
     private static func base64(ofRandomBytes count: Int, isForURLs: Bool, from generator: inout SecureGenerator)
         -> SecretBox
     {
-        let digits = isForURLs ? Base64.digits.dropLast(2) + Array("-_".utf8) : Base64.digits[...]
+        let digits = (isForURLs ? Base64.Alphabet.url : .standard).digits
         let length = (count + 2) / 3 * 4
         let text = unsafe SecretBytes(count: length) { buffer in
             for index in 0..<length {
                 let bits = min(6, 8 * count - 6 * index)
                 unsafe buffer[index] =
                     bits <= 0
-                    ? UInt8(ascii: "=") : digits[Int.random(in: 0..<1 << bits, using: &generator) << (6 - bits)]
+                    ? Base64.padding : digits[Int.random(in: 0..<1 << bits, using: &generator) << (6 - bits)]
             }
         }
         return SecretBox(text)
@@ -46,20 +46,14 @@ extension Recipe {
         let head: [UInt8] = [
             0x30, 0x2e, 2, 1, 0, 0x30, 5, 6, 3, 0x2b, 0x65, self == .ed25519 ? 0x70 : 0x6e, 4, 0x22, 4, 0x20,
         ]
-        let opening = Array("-----BEGIN PRIVATE KEY-----\n".utf8)
-        let closing = Array("\n-----END PRIVATE KEY-----\n".utf8)
-        let text = unsafe SecretBytes(count: opening.count + 64 + closing.count) { buffer in
-            unsafe buffer.copyBytes(from: opening + [UInt8](repeating: 0, count: 64) + closing)
-            unsafe seed.borrow { seed in
-                for index in 0..<64 {
-                    let first = index / 4 * 3
-                    let group = (first..<first + 3).reduce(0) {
-                        $0 << 8 | Int($1 < 16 ? head[$1] : unsafe seed[$1 - 16])
-                    }
-                    unsafe buffer[opening.count + index] = Base64.digits[group >> (18 - 6 * (index % 4)) & 63]
-                }
-            }
+        let key = SecretBox.written { put in
+            head.forEach(put)
+            unsafe seed.borrow { unsafe $0.forEach(put) }
         }
-        return SecretBox(text)
+        return .written { put in
+            "-----BEGIN PRIVATE KEY-----\n".utf8.forEach(put)
+            unsafe key.borrow { unsafe Base64.write($0, to: put) }
+            "\n-----END PRIVATE KEY-----\n".utf8.forEach(put)
+        }
     }
 }

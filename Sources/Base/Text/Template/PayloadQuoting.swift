@@ -37,7 +37,7 @@ enum PayloadQuoting: String, CaseIterable {
         switch self {
         case .url, .urlquery: for byte in bytes { writeInURL(byte, to: put) }
         case .html: for byte in bytes { Self.writeInHTML(byte, to: put) }
-        case .base64: Base64.writeDigits(of: bytes, to: put)
+        case .base64: Base64.write(bytes, to: put)
         case .js: try writeInString(bytes, to: put)
         case .json, .yaml:
             put(UInt8(ascii: "\""))

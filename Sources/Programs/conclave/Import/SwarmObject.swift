@@ -37,7 +37,7 @@ struct SwarmObject {
     var templating: Driver? { driverName("Templating").map { name in Driver { $0.name = name } } }
 
     /// A config's data.
-    var data: Bytes { Bytes(spec["Data"]?.string.flatMap(Base64.bytes) ?? []) }
+    var data: Bytes { Bytes(spec["Data"]?.string.flatMap { Base64.bytes($0) } ?? []) }
 
     /// Why Swarm can't give out what was stored.
     var obstacle: Failure? {
