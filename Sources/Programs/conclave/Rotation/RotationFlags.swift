@@ -1,15 +1,20 @@
 import CommandLine
+import DriverContract
 import Model
 import Wire
 
 /// The options that say where a secret's values come from, and when.
 enum RotationFlags {
+    /// Certificates, tokens and their signing keys have commands and options of their own.
+    private static let offeredDrivers = DriverTraits.shipped.filter { !$0.value.placesOrders && !$0.value.holdsKey }
+        .keys.sorted()
+
     static let create: [Flag] = [
         Flag.text(
             "driver", "d", "name",
             "Program on the managers that supplies the secret's values, such as vault, aws or postgres"
         )
-        .offering([.words(["vault", "openbao", "aws", "http", "postgres", "mariadb", "mysql", "redis"])]),
+        .offering([.words(offeredDrivers)]),
         .list("driver-opt", nil, "key=value", "Option for the driver; pass passwords with --seed instead"),
         .list("hook-opt", nil, "key=value", "Option for the hooks; pass passwords with --seed instead"),
         .list(
