@@ -113,13 +113,12 @@ let targets: [Target] = [
 
     module("Sources/Base/Bytes"),
     module("Sources/Base/Text", "Bytes"),
-    module("Sources/Base/Masking", "Bytes", "Text"),
     module("Sources/Base/Schedules", "Text"),
     module("Sources/Base/WebTokens", "Bytes", "Text"),
     module("Sources/Base/StoreAPIs", "Text"),
     module("Sources/Base/Logging", "Text"),
     module("Sources/Base/Compression", "Bytes", "CLZ4", "CZlib"),
-    module("Sources/Base/CommandLine", "Text"),
+    module("Sources/Base/CommandLine", "Bytes", "Text"),
     module("Sources/Base/HTTP", "Bytes"),
     module("Sources/Base/Cryptography", "Bytes", "CSodium"),
     module("Sources/Base/Certificates", "Bytes", "Cryptography", "Text"),
@@ -128,6 +127,7 @@ let targets: [Target] = [
     module("Sources/Protocol/DomainNames"),
     module("Sources/Protocol/DriverContract", "DomainNames"),
     module("Sources/Protocol/Model", "Bytes", "Wire"),
+    module("Sources/Protocol/Masking", "Bytes", "Model", "Text"),
     module("Sources/Protocol/Noise", "Bytes", "Cryptography"),
     module("Sources/Protocol/Identity", "Bytes", "Cryptography", "Model", "Wire"),
     module("Sources/Protocol/Sealing", "Bytes", "Cryptography", "Model", "Noise", "Wire"),
@@ -155,7 +155,8 @@ let targets: [Target] = [
         "Text", "Wire"),
     module("Sources/Manager/ManagerState", "Bytes", "Model", "Queries", "Store", "Wire"),
     module(
-        "Sources/Manager/Planning", "Bytes", "DriverContract", "Model", "Queries", "Schedules", "SharedRules", "Store",
+        "Sources/Manager/Planning", "Bytes", "DriverContract", "Masking", "Model", "Queries", "Schedules",
+        "SharedRules", "Store",
         "Text", "Wire"),
     module("Sources/Manager/Dispatching", "Bytes", "Model", "Queries", "SharedRules", "Store", "Wire"),
     module(
@@ -177,7 +178,7 @@ let targets: [Target] = [
         "Model", "Planning", "Platform", "Queries", "Raft", "RaftLog", "Relaying", "Reporting", "Schedules", "Sealing",
         "SharedRules", "Storage", "Store", "Text", "Transport", "Wire"),
 
-    module("Sources/Agent/Worker", "Bytes", "Model", "Text", "Wire"),
+    module("Sources/Agent/Worker", "Bytes", "Masking", "Model", "Text", "Wire"),
     module(
         "Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "DomainNames", "Masking", "Model", "Platform",
         "Wire", "Worker"),
@@ -213,7 +214,8 @@ let targets: [Target] = [
         "Sources/Runners/HostNetworking", "Bytes", "ContainerRunning", "Cryptography", "DockerJSON", "HTTP",
         "HostAccess", "Model", "NameService", "Networking", "Platform", "Supervision", "Text", "Wire"),
     module(
-        "Sources/Runners/HookRunning", "Bytes", "DockerJSON", "DriverContract", "HostAccess", "HostNetworking", "Model",
+        "Sources/Runners/HookRunning", "Bytes", "DockerJSON", "DriverContract", "HostAccess", "HostNetworking",
+        "Masking", "Model",
         "Platform", "TaskHelper", "Wire"),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Model", "Wire"),
@@ -384,7 +386,8 @@ let targets: [Target] = [
         "Wire"),
     tests("Noise", "Bytes", "Cryptography", "Noise", "TestSupport"),
     tests(
-        "Planning", "Admission", "Applying", "Bytes", "Dispatching", "DriverContract", "Model", "Planning", "Queries",
+        "Planning", "Admission", "Applying", "Bytes", "Dispatching", "DriverContract", "Masking", "Model", "Planning",
+        "Queries",
         "Reporting", "SharedRules", "Store", "TestSupport", "Text", "Wire"),
     tests("Provisioning", "Compose", "HostChecks", "Provisioning"),
     tests("RaftLog", "Bytes", "Cryptography", "Model", "RaftLog", "SimulatedDisks", "TestSupport", "Wire"),
@@ -395,7 +398,7 @@ let targets: [Target] = [
         "conclave-driver",
         "conclave-gateway", "conclave-net", "conclave-volumes", "conclave-web", "conclaved"),
     tests("WebTokens", "Bytes", "Text", "WebTokens"),
-    tests("Masking", "Bytes", "Masking", "TestSupport"),
+    tests("Masking", "Bytes", "Masking", "Model", "TestSupport"),
     tests("Relaying", "Bytes", "Model", "Relaying", "Store", "TestSupport", "Wire"),
     tests("Replay", "Applying", "Bytes", "Linux", "Model", "Node", "Store", "TestSupport", "TestTraits", "Wire"),
     tests(
@@ -419,7 +422,7 @@ let targets: [Target] = [
     tests("VolumePlugin", "Model", "Text", "VolumePlugin"),
     tests("Wire", "Bytes", "Conformance", "TestSupport", "Wire", "conformance-testee"),
     tests("WireTools", "wire", "Bytes", "Model", "TestSupport", "TestTraits", "Wire", "WireTools"),
-    tests("Worker", "Bytes", "Model", "TestSupport", "Wire", "Worker"),
+    tests("Worker", "Bytes", "Masking", "Model", "TestSupport", "Wire", "Worker"),
     tests("conclave-web", "Metrics", "Model", "Text", "Wire", "conclave-web"),
     tests(
         "conclave", "Bytes", "Client", "CommandLine", "Compose", "CurlProgram", "DockerJSON", "HTTP", "Linux", "Model",

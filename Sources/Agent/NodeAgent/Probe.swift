@@ -1,4 +1,5 @@
 import Bytes
+import Masking
 import Model
 import Platform
 import Worker

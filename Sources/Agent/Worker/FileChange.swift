@@ -1,3 +1,4 @@
+import Masking
 import Model
 
 /// One change of a task's files.

@@ -17,6 +17,15 @@ package enum Percent {
         put(digit(byte & 15))
     }
 
+    /// The byte that an escape at the start of `bytes` stands for; `nil`: there is no whole escape.
+    package static func byte(escapedAtStartOf bytes: some Sequence<UInt8>) -> UInt8? {
+        var rest = bytes.makeIterator()
+        guard rest.next() == UInt8(ascii: "%"), let high = rest.next().flatMap(Hex.digitValue),
+            let low = rest.next().flatMap(Hex.digitValue)
+        else { return nil }
+        return high << 4 | low
+    }
+
     package static func encoded(_ text: String, keeping isPlain: (UInt8) -> Bool = isUnreserved) -> String {
         var bytes: [UInt8] = []
         for byte in text.utf8 { if isPlain(byte) { bytes.append(byte) } else { escape(byte) { bytes.append($0) } } }

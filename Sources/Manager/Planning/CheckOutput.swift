@@ -1,5 +1,6 @@
 import Bytes
 import DriverContract
+import Masking
 import Model
 import Queries
 import Store

@@ -1,4 +1,5 @@
 import DriverContract
+import Masking
 import Model
 import Queries
 import SharedRules

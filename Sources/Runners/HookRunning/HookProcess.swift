@@ -2,6 +2,7 @@ import Bytes
 import DriverContract
 import Glibc
 import HostAccess
+import Masking
 import Model
 import Platform
 

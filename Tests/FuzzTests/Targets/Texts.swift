@@ -1,5 +1,6 @@
 import Bytes
 import Certificates
+import Masking
 import Model
 import Text
 import Worker

@@ -1,4 +1,5 @@
 import Bytes
+import Text
 
 /// The values that a log is searched for, each in the forms in which programs print one. All stay in locked memory.
 ///
@@ -62,10 +63,6 @@ private struct Forms {
     private(set) var plain: [FormTable.Form] = []
     private(set) var decoded: [FormTable.Form] = []
 
-    private static let alphabets = ["+/", "-_"].map {
-        Array(("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789" + $0).utf8)
-    }
-
     /// - Parameter whole: `nil`: only the parts count.
     mutating func addValue(_ value: SecretBox, as whole: Origin?, _ part: Origin) {
         let texts = unsafe value.borrow { unsafe Self.texts(of: $0, as: whole, part) }
@@ -110,18 +107,9 @@ private struct Forms {
     /// digit with their neighbours, so the form has only the digits in between.
     private mutating func addBase64(of text: some Collection<UInt8>, skipping skippedBits: Int, _ origin: Origin) {
         let hasLastBits = (8 * text.count - skippedBits) % 6 != 0
-        for alphabet in Self.alphabets {
-            let digits = SecretBox.written { put in
-                var bits = 0
-                var bitCount = -skippedBits
-                for byte in text {
-                    bits = (bits << 8 | Int(byte)) & 0xffff
-                    bitCount += 8
-                    while bitCount >= 6 {
-                        bitCount -= 6
-                        put(alphabet[bits >> bitCount & 63])
-                    }
-                }
+        for alphabet in [Base64.Alphabet.standard, .url] {
+            let digits = SecretBox.written {
+                Base64.write(text, in: alphabet, skippingBits: skippedBits, ending: .open, to: $0)
             }
             guard digits != plain.last?.bytes else { continue }
             plain.append(

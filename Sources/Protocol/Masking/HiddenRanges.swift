@@ -9,10 +9,12 @@ package struct HiddenRanges {
 
     package var isEmpty: Bool { ranges.isEmpty }
 
-    package mutating func insert(_ matches: [ValueFinder.Match]) {
-        guard !matches.isEmpty else { return }
+    package mutating func insert(_ matches: [ValueFinder.Match]) { insert(ranges: matches.map(\.range)) }
+
+    mutating func insert(ranges added: [Range<Int>]) {
+        guard !added.isEmpty else { return }
         var merged: [Range<Int>] = []
-        for range in (ranges + matches.map(\.range)).sorted(by: { $0.lowerBound < $1.lowerBound }) {
+        for range in (ranges + added).sorted(by: { $0.lowerBound < $1.lowerBound }) {
             if let last = merged.last, range.lowerBound <= last.upperBound {
                 merged[merged.count - 1] = last.lowerBound..<max(last.upperBound, range.upperBound)
             } else {

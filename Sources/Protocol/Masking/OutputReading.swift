@@ -1,4 +1,5 @@
 import Bytes
+import Text
 
 /// One way to read a program's output: as it is, or with an encoding undone.
 ///
@@ -44,10 +45,8 @@ struct OutputReading {
         var position = 0
         while position < output.count {
             let byte = output[position]
-            if byte == UInt8(ascii: "%"), position + 2 < output.count,
-                let high = Hex.digitValue(output[position + 1]), let low = Hex.digitValue(output[position + 2])
-            {
-                reading.append(high << 4 | low, from: position..<position + 3)
+            if let escaped = Percent.byte(escapedAtStartOf: output[position...]) {
+                reading.append(escaped, from: position..<position + 3)
                 position += 3
             } else {
                 reading.append(byte == UInt8(ascii: "+") ? plus : byte, from: position..<position + 1)
@@ -57,38 +56,21 @@ struct OutputReading {
         return reading
     }
 
-    /// Joins all digits, since encoded text may be broken into lines.
+    /// Joins the digits of both alphabets across all else, since encoded text may be broken into lines.
     ///
     /// - Parameter skipped: how many digits are left out at the start. One of four choices aligns each encoded text.
     private static func base64(_ output: [UInt8], skipping skipped: Int) -> OutputReading {
         var reading = OutputReading(capacity: output.count, shortestValue: 4)
-        var bits: UInt32 = 0
-        var bitCount: UInt32 = 0
+        var decoder = Base64.Decoder()
         var previous = 0
         let digits = output.indices.lazy.compactMap { position in
-            base64Value(output[position]).map { (position, $0) }
+            (Base64.Alphabet.standard.value(of: output[position]) ?? Base64.Alphabet.url.value(of: output[position]))
+                .map { (position, $0) }
         }
         for (position, value) in digits.dropFirst(skipped) {
-            bits = bits << 6 | UInt32(value)
-            bitCount += 6
-            if bitCount >= 8 {
-                bitCount -= 8
-                reading.append(UInt8(truncatingIfNeeded: bits >> bitCount), from: previous..<position + 1)
-            }
+            if let byte = decoder.takeValue(value) { reading.append(byte, from: previous..<position + 1) }
             previous = position
         }
         return reading
-    }
-
-    /// Of the usual alphabet, and of the one for URLs.
-    private static func base64Value(_ digit: UInt8) -> UInt8? {
-        switch Unicode.Scalar(digit) {
-        case "A"..."Z": digit - UInt8(ascii: "A")
-        case "a"..."z": digit - UInt8(ascii: "a") + 26
-        case "0"..."9": digit - UInt8(ascii: "0") + 52
-        case "+", "-": 62
-        case "/", "_": 63
-        default: nil
-        }
     }
 }

@@ -88,12 +88,9 @@ package struct ValueFinder {
             let isEscape = source[offset] == UInt8(ascii: "%")
             // The escape's digits may be in the next line.
             if isEscape, offset + 2 >= source.count { break }
-            var byte = source[offset]
-            if isEscape, let high = Hex.digitValue(source[offset + 1]), let low = Hex.digitValue(source[offset + 2]) {
-                byte = high << 4 | low
-                offset += 2
-            }
-            offset += 1
+            let escaped = Percent.byte(escapedAtStartOf: source[offset...])
+            let byte = escaped ?? source[offset]
+            offset += escaped == nil ? 1 : 3
             if let kept = Self.folded(byte) { decoded.bytes.append(kept) }
             addAnchor(at: text.start + offset)
         }

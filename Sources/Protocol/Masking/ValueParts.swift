@@ -109,18 +109,11 @@ struct ValueParts<Value: RandomAccessCollection<UInt8>> where Value.Index == Int
     func percentDecoded(_ range: Range<Int>) -> SecretBox {
         .written { put in
             var rest = value[range]
-            while let byte = rest.popFirst() {
-                let escaped = byte == UInt8(ascii: "%") ? Self.byte(ofDigits: rest) : nil
-                if escaped != nil { rest = rest.dropFirst(2) }
+            while let byte = rest.first {
+                let escaped = Percent.byte(escapedAtStartOf: rest)
+                rest = rest.dropFirst(escaped == nil ? 1 : 3)
                 put(escaped ?? byte)
             }
         }
-    }
-
-    private static func byte(ofDigits digits: Value.SubSequence) -> UInt8? {
-        guard let high = digits.first.flatMap(Hex.digitValue),
-            let low = digits.dropFirst().first.flatMap(Hex.digitValue)
-        else { return nil }
-        return high << 4 | low
     }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Masking
 import Model
 import Testing
 
@@ -36,6 +37,11 @@ private func shown(_ pieces: [String], hiding value: String) -> String {
         for before in ["Basic", "a", "ab", "abc"] {
             #expect(shown(["\(before) \(encoded) refused"], hiding: "hunter2>>??") == "\(before) \(expected) refused")
         }
+    }
+
+    @Test func `capitals do not matter, but other bytes that differ in the same bit do`() {
+        #expect(shown(["HUNTER2 Hunter2"], hiding: "hunter2") == "*** ***")
+        #expect(shown(["a{b}c{d}"], hiding: "a[b]c[d]") == "a{b}c{d}")
     }
 
     @Test func `an output is withheld if the values are not known`() {

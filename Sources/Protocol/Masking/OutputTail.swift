@@ -1,4 +1,5 @@
 import Bytes
+import Model
 
 /// The end of a program's output, which can only be taken out as a `MaskedOutput`.
 ///
@@ -36,18 +37,21 @@ package struct OutputTail {
         defer { wipe() }
         guard !bytes.isEmpty else { return MaskedOutput() }
         guard let values else { return MaskedOutput(Self.withheld) }
+        var hidden = HiddenRanges()
         // The first bytes of a cut output may be the end of a value, too short to be recognised.
-        var isHidden = bytes.indices.map { isCut && $0 < Self.window }
+        if isCut { hidden.insert(ranges: [0..<Self.window]) }
         var readings = values.isEmpty ? [] : OutputReading.all(of: bytes)
         for index in readings.indices {
-            Self.markParts(of: values, in: readings[index], &isHidden)
+            hidden.insert(ranges: Self.parts(of: values, in: readings[index]))
             readings[index].wipe()
         }
-        var shown: [UInt8] = []
-        for position in bytes.indices where !isHidden[position] || position == 0 || !isHidden[position - 1] {
-            shown += isHidden[position] ? Array("***".utf8) : [bytes[position]]
-        }
-        return MaskedOutput(ProgramOutput(String(decoding: shown, as: UTF8.self)))
+        return MaskedOutput(ProgramOutput(text(without: &hidden)))
+    }
+
+    /// The view of `bytes` ends with this function. If it lasted, `wipe` would overwrite a copy.
+    private func text(without hidden: inout HiddenRanges) -> String {
+        let output = Bytes(bytes)
+        return String(decoding: hidden.masking(output, at: output.indices) ?? output, as: UTF8.self)
     }
 
     private mutating func wipe() {
@@ -56,23 +60,21 @@ package struct OutputTail {
         bytes.removeAll(keepingCapacity: true)
     }
 
-    private static func markParts(of values: [SecretBox], in reading: OutputReading, _ isHidden: inout [Bool]) {
+    private static func parts(of values: [SecretBox], in reading: OutputReading) -> [Range<Int>] {
         // A document brings hundreds of values, so all those of one width share an index.
         var indexes: [Int: OutputRuns] = [:]
+        var runs: [Range<Int>] = []
         for value in values {
             unsafe value.borrow { bytes in
                 var count = bytes.count
                 while count > 0, unsafe bytes[count - 1] <= 0x20 { count -= 1 }
                 let width = min(Self.window, count)
                 guard width >= reading.shortestValue, width <= reading.bytes.count else { return }
-                let ends = unsafe indexes[width, default: OutputRuns(of: reading.bytes, width: width)]
-                    .takeEnds(ofRunsIn: bytes, count: count)
-                for end in ends {
-                    let source = reading.sources[end + 1 - width].lowerBound..<reading.sources[end].upperBound
-                    for position in source { isHidden[position] = true }
-                }
+                runs += unsafe indexes[width, default: OutputRuns(of: reading.bytes, width: width)]
+                    .takeRuns(in: bytes, count: count)
             }
         }
+        return runs.map { reading.sources[$0.lowerBound].lowerBound..<reading.sources[$0.upperBound - 1].upperBound }
     }
 }
 
