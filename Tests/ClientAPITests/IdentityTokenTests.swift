@@ -2,9 +2,9 @@ import Applying
 import Bytes
 import DriverContract
 import Model
-import Planning
 import Queries
 import Reporting
+import Rotating
 import SharedRules
 import Store
 import TestSupport

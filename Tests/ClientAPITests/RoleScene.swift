@@ -1,7 +1,7 @@
 import Bytes
 import DriverContract
 import Model
-import Planning
+import Rotating
 import Reporting
 import Store
 import TestSupport

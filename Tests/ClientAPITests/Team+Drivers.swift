@@ -1,14 +1,14 @@
 import Bytes
 import DriverContract
 import Model
-import Planning
+import Rotating
 import Store
 import TestSupport
 import Wire
 
 extension Team {
-    var dueRuns: [HookRun] {
-        var pacer = HookPacer()
+    var dueRuns: [DriverOrHookRun] {
+        var pacer = DriverAndHookPacer()
         return pacer.step(.tick, store: store, at: bench.manager.now, time: bench.manager.wallClock)
     }
 
@@ -18,7 +18,7 @@ extension Team {
 
     /// Ends each `obtain` that is due, as the shipped drivers would.
     @discardableResult
-    func runDrivers() throws -> [HookRun] {
+    func runDrivers() throws -> [DriverOrHookRun] {
         let manager = bench.manager
         let runs = dueRuns.filter { $0.call.program == .obtain }
         for run in runs {

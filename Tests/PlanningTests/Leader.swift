@@ -7,13 +7,13 @@ import Queries
 import Store
 import Wire
 
-@testable import Planning
+@testable import Rotating
 
 /// A leader with secrets of one driver, whose runs a test ends by hand.
 struct Leader {
     var world = World(nodes: 1)
-    var pacer = HookPacer()
-    var running: [HookRun] = []
+    var pacer = DriverAndHookPacer()
+    var running: [DriverOrHookRun] = []
     /// The checks that have begun; they pass at once unless `verdict` is set.
     var checks = 0
     var verdict: (code: DriverExit?, files: [String: String])?
@@ -79,7 +79,9 @@ struct Leader {
 
     /// Ends all runs, also those that start meanwhile, and returns the number of those of `obtain`.
     @discardableResult
-    mutating func end(_ ending: HookPacer.Ending = .succeeded, value: UInt8 = 1, _ obtained: Obtained = Obtained())
+    mutating func end(
+        _ ending: DriverAndHookPacer.Ending = .succeeded, value: UInt8 = 1, _ obtained: Obtained = Obtained()
+    )
         throws -> Int
     {
         var count = 0
@@ -104,15 +106,15 @@ struct Leader {
         return count
     }
 
-    mutating func step(_ event: HookPacer.Event) {
-        let around = HookPacer.Surroundings(Observations(tasks: world.reported), leader: World.node(1))
+    mutating func step(_ event: DriverAndHookPacer.Event) {
+        let around = DriverAndHookPacer.Surroundings(Observations(tasks: world.reported), leader: World.node(1))
         let now = Moment.zero + .seconds(world.now.seconds)
         for run in pacer.step(event, store: world.store, around, at: now, time: world.now) {
             if run.call.program == .check { endCheck(run) } else { running.append(run) }
         }
     }
 
-    private mutating func endCheck(_ run: HookRun) {
+    private mutating func endCheck(_ run: DriverOrHookRun) {
         checks += 1
         let files = (verdict?.files ?? [:]).mapValues { SecretBox(SecretBytes(copying: Bytes(utf8: $0))) }
         let output = CheckOutput(

@@ -9,7 +9,7 @@ import Store
 import Testing
 import Wire
 
-@testable import Planning
+@testable import Rotating
 
 /// Drivers whose servers are services, and credentials that are tried again.
 struct LoginTests {
@@ -194,7 +194,7 @@ struct LoginTests {
         leader.checks = 0
         replaceDatabase(&leader)
         #expect(leader.checks == 1)
-        leader.pacer = HookPacer()
+        leader.pacer = DriverAndHookPacer()
         leader.wait(0)
         #expect(leader.checks == 2)
     }
@@ -205,7 +205,7 @@ struct LoginTests {
         for _ in 0..<4 {
             leader.wait(3600)
             replaceDatabase(&leader)
-            leader.pacer = HookPacer()
+            leader.pacer = DriverAndHookPacer()
         }
         #expect(leader.checks == 2 && leader.world.problemCodes.contains(.loginRefused))
         leader.verdict = nil

@@ -4,7 +4,7 @@ import Store
 import Testing
 import Wire
 
-@testable import Planning
+@testable import Rotating
 
 /// What the leader does for the drivers that read an outside store.
 @Suite struct OutsideStoreTests {
@@ -24,7 +24,7 @@ import Wire
         var starts: [UInt64] = []
         for second in stride(from: UInt64(0), through: 3600, by: 10) {
             if try leader.end(.failed) > 0 { starts.append(second) }
-            leader.pacer = HookPacer()
+            leader.pacer = DriverAndHookPacer()
             leader.wait(10)
         }
         #expect(starts == [0, 30, 90, 210, 450, 930, 1530, 2130, 2730, 3330])

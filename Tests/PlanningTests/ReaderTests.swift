@@ -3,7 +3,7 @@ import Store
 import Testing
 import Wire
 
-@testable import Planning
+@testable import Rotating
 
 /// Credentials that stay because a task has opened them last.
 struct ReaderTests {

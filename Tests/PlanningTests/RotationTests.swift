@@ -4,7 +4,7 @@ import Store
 import Testing
 import Wire
 
-@testable import Planning
+@testable import Rotating
 
 @Suite struct RotationTests {
     @Test(
@@ -27,7 +27,7 @@ import Wire
             #expect(leader.running.count == 1)
             #expect(leader.first.isRotationOverdue(at: leader.world.now) == (pause == 600))
             try leader.end(.failed)
-            leader.pacer = HookPacer()
+            leader.pacer = DriverAndHookPacer()
             leader.wait(pause - 1)
             #expect(leader.running.isEmpty)
             leader.wait(1)

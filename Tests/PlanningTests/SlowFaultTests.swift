@@ -8,6 +8,7 @@ import Wire
 
 @testable import Planning
 @testable import Reporting
+@testable import Rotating
 
 /// The problems that only a memory shows.
 struct SlowFaultTests {

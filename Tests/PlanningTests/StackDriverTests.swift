@@ -4,6 +4,7 @@ import Wire
 
 @testable import Planning
 @testable import Queries
+@testable import Rotating
 @testable import SharedRules
 @testable import Store
 

@@ -8,7 +8,7 @@ import Store
 import Testing
 import Wire
 
-@testable import Planning
+@testable import Rotating
 
 /// The secrets that share a login to an outside store, under refusals and rate limits.
 struct StoreLoginTests {
@@ -140,7 +140,7 @@ struct StoreLoginTests {
         #expect(leader.driven.allSatisfy(\.isDelayedByStore) && leader.world.problems.isEmpty)
         let index = leader.world.store.index
         leader.wait(30)
-        leader.pacer = HookPacer()
+        leader.pacer = DriverAndHookPacer()
         leader.wait(29)
         #expect(leader.running.isEmpty && leader.world.store.index == index)
         leader.wait(1)
@@ -197,7 +197,7 @@ struct StoreLoginTests {
         try leader.succeed()
         leader.wait(60)
         try leader.fail(.notYet, rest: 1000)
-        (leader.pacer, leader.checks) = (HookPacer(), 0)
+        (leader.pacer, leader.checks) = (DriverAndHookPacer(), 0)
         leader.wait(999)
         #expect(leader.checks == 0)
         leader.wait(1)
@@ -270,7 +270,7 @@ extension Leader {
         return names
     }
 
-    fileprivate mutating func answer(_ run: HookRun, _ given: DriverExit?, rest: UInt64 = 0) throws {
+    fileprivate mutating func answer(_ run: DriverOrHookRun, _ given: DriverExit?, rest: UInt64 = 0) throws {
         let code = run.storeFault == nil ? given : nil
         let files = ["output/rest": SecretBox(SecretBytes(copying: Bytes(utf8: "\(rest)")))]
         var result = run.rotationResult()

@@ -1,16 +1,16 @@
 import DriverContract
 import Logging
 import Model
-import Planning
 import Platform
 import Queries
+import Rotating
 import Store
 import Wire
 
 // MARK: - Credentials that are tried again
 
 extension Leadership {
-    func needsCheck(_ run: HookRun) -> Bool {
+    func needsCheck(_ run: DriverOrHookRun) -> Bool {
         switch manager.hooks?.checking(by: run.program.name, isOfDriver: run.isOfDriver) ?? .never {
         case .never: false
         case .onRequest: run.isCheckWanted
@@ -19,7 +19,7 @@ extension Leadership {
     }
 
     /// Commits what a check has found, unless the store says so already: most checks leave no trace in the log.
-    func commitCheck(of run: HookRun, _ end: HookEnd, _ launch: HookLaunch?, begunWith first: ReplicatedStore) {
+    func commitCheck(of run: DriverOrHookRun, _ end: HookEnd, _ launch: HookLaunch?, begunWith first: ReplicatedStore) {
         let values = (launch?.files.map(\.content) ?? []) + [launch?.value].compactMap(\.self)
         let output = CheckOutput(
             of: run.secret, failure: end.failure?.prefixed("on \(manager.identity.name): "), end.code, end.files,
@@ -29,7 +29,7 @@ extension Leadership {
 
     /// Ends a check that is not needed. If a user has asked for it, the driver or hook has no such program, which is
     /// reported.
-    func skipCheck(_ run: HookRun) {
+    func skipCheck(_ run: DriverOrHookRun) {
         environment.time.atEndOfTurn { [weak self] in
             guard let self, !isStopped else { return }
             guard run.secret.lastCheck != nil else { return stepHooks(.ended(run.call, .skipped)) }
@@ -44,7 +44,7 @@ extension Leadership {
         }
     }
 
-    private func commitCheck(_ check: CredentialCheck, of run: HookRun, _ ending: HookPacer.Ending) {
+    private func commitCheck(_ check: CredentialCheck, of run: DriverOrHookRun, _ ending: DriverAndHookPacer.Ending) {
         let call = run.call
         let store = manager.store
         guard let secret = store.secret(call.secret), store.rotationQueries.differsFromStored(check, of: secret) else {

@@ -3,19 +3,21 @@ import DriverContract
 import KeyManagement
 import Logging
 import Model
-import Planning
 import Platform
+import Rotating
 import Store
 import Wire
 
-// MARK: - Hooks
+// MARK: - Drivers and hooks
 
 extension Leadership {
-    func stepHooks(_ event: HookPacer.Event) {
+    func stepHooks(_ event: DriverAndHookPacer.Event) {
         guard !isStopped else { return }
         let observed = Observations(tasks: dispatcher.observed, begun: planningBegun ?? manager.wallClock)
-        let around = HookPacer.Surroundings(observed, leader: manager.identity.nodeID)
-        for run in hookPacer.step(event, store: manager.store, around, at: manager.now, time: manager.wallClock) {
+        let around = DriverAndHookPacer.Surroundings(observed, leader: manager.identity.nodeID)
+        for run in driverAndHookPacer.step(
+            event, store: manager.store, around, at: manager.now, time: manager.wallClock)
+        {
             guard run.call.program != .check || needsCheck(run) else {
                 skipCheck(run)
                 continue
@@ -26,7 +28,7 @@ extension Leadership {
 
     /// A leader that was deposed without knowing it must not remove a credential that its successor has made again.
     /// One with a wrong clock must not issue certificates, or compute when anything is due.
-    private func confirmLeader(for run: HookRun, files: [HookRun.File]) {
+    private func confirmLeader(for run: DriverOrHookRun, files: [DriverOrHookRun.File]) {
         manager.member.readIndex { [weak self] result in
             guard let self, !isStopped else { return }
             let store = manager.store
@@ -48,7 +50,7 @@ extension Leadership {
     /// The program that logs in must never see the issuer's key. So the signing driver runs first, and the program gets
     /// only the token, as one of its seeds.
     private func signLoginToken(
-        _ signing: HookLaunch?, for run: HookRun, _ launch: HookLaunch?, begunWith store: ReplicatedStore
+        _ signing: HookLaunch?, for run: DriverOrHookRun, _ launch: HookLaunch?, begunWith store: ReplicatedStore
     ) {
         // These fail before the program would start.
         guard run.absence == nil, run.storeFault == nil else { return startRun(run, launch, begunWith: store) }
@@ -64,7 +66,7 @@ extension Leadership {
         }
     }
 
-    private func startRun(_ run: HookRun, _ launch: HookLaunch?, begunWith store: ReplicatedStore) {
+    private func startRun(_ run: DriverOrHookRun, _ launch: HookLaunch?, begunWith store: ReplicatedStore) {
         guard run.call.program != .obtain else { return rotateSecret(run, launch) }
         runProgram(launch, of: run) { leadership, end in
             guard run.call.program == .check else { return leadership.commitResult(of: run, end) }
@@ -75,7 +77,7 @@ extension Leadership {
     /// - Parameters:
     ///   - launch: `nil`: its values could not be opened.
     ///   - done: not called after this term, nor if the run is postponed.
-    func runProgram(_ launch: HookLaunch?, of run: HookRun, done: @escaping (Leadership, HookEnd) -> Void) {
+    func runProgram(_ launch: HookLaunch?, of run: DriverOrHookRun, done: @escaping (Leadership, HookEnd) -> Void) {
         guard let hooks = manager.hooks, let launch else {
             return done(
                 self, HookEnd(failure: launch == nil ? "the value could not be opened" : "this manager runs no hooks"))
@@ -94,7 +96,7 @@ extension Leadership {
         }
     }
 
-    private func commitResult(of run: HookRun, _ end: HookEnd) {
+    private func commitResult(of run: DriverOrHookRun, _ end: HookEnd) {
         let call = run.call
         // The hook's output stays out of the daemon's log, which is on plain disk.
         let fields: KeyValuePairs = [
@@ -117,14 +119,14 @@ extension Leadership {
 }
 
 extension HookEnd {
-    func ending(of run: HookRun) -> HookPacer.Ending {
+    func ending(of run: DriverOrHookRun) -> DriverAndHookPacer.Ending {
         failure == nil ? .succeeded : run.ending(ofFailure: code, files)
     }
 }
 
 extension Sealer {
     /// `nil`: one of the values can't be opened.
-    fileprivate func openLaunch(of run: HookRun, _ files: [HookRun.File]) -> HookLaunch? {
+    fileprivate func openLaunch(of run: DriverOrHookRun, _ files: [DriverOrHookRun.File]) -> HookLaunch? {
         let call = run.call
         let version = run.getsValue ? run.secret[version: call.version] : nil
         var launch = HookLaunch(

@@ -4,9 +4,9 @@ import Bytes
 import KeyManagement
 import Logging
 import Model
-import Planning
 import Platform
 import Reporting
+import Rotating
 import Store
 
 // MARK: - Rotations
@@ -14,7 +14,7 @@ import Store
 extension Leadership {
     /// A run on its way to the log.
     private struct Rotation: Sendable {
-        let run: HookRun
+        let run: DriverOrHookRun
         let launch: HookLaunch?
         var end = HookEnd(failure: nil)
         /// `nil`: the value is generated.
@@ -22,7 +22,7 @@ extension Leadership {
     }
 
     /// Obtains or generates a secret's values, and commits them or the failure.
-    func rotateSecret(_ run: HookRun, _ launch: HookLaunch?) {
+    func rotateSecret(_ run: DriverOrHookRun, _ launch: HookLaunch?) {
         let rotation = Rotation(run: run, launch: launch)
         let start = manager.wallClock
         if let obstacle = RotationRules.rotationObstacle(of: run.secret, manager.store) {
@@ -45,7 +45,7 @@ extension Leadership {
     }
 
     /// All members of a set get each version, so one whose field has left the source gets its last value again.
-    private func addKeptValues(to files: DriverOutput.Files, of run: HookRun) -> DriverOutput.Files {
+    private func addKeptValues(to files: DriverOutput.Files, of run: DriverOrHookRun) -> DriverOutput.Files {
         var files = files
         for (field, member) in run.optionalMembers where files["values/\(field)"] == nil {
             files["values/\(field)"] = member.newest.flatMap { manager.openValue($0.sealed, of: member.id) }
@@ -112,7 +112,7 @@ extension Leadership {
     private func commitRotation(_ rotation: Rotation, _ result: RotationResult, sealed: Bytes) {
         let run = rotation.run
         let ending = rotation.end.ending(of: rotation.run)
-        let ended = HookPacer.Event.ended(run.call, ending)
+        let ended = DriverAndHookPacer.Event.ended(run.call, ending)
         var result = result
         result.restSeconds = run.restSeconds(after: rotation.end.code, rotation.end.files)
         // A result answers only the request that it names.

@@ -7,6 +7,7 @@ import Model
 import Planning
 import Platform
 import Queries
+import Rotating
 import Store
 import Synchronization
 import Transport
@@ -30,7 +31,7 @@ package final class Leadership {
     /// Set by the simulator alone: every plan is then checked, and a broken invariant is reported here.
     package var reportViolation: ((String) -> Void)?
     private var pacer = PlanPacer()
-    var hookPacer = HookPacer()
+    var driverAndHookPacer = DriverAndHookPacer()
     var discovery: DiscoveryServer
     var clockWatch: ClockWatch
     private(set) lazy var watch = ProblemWatch(manager, self)

@@ -18,8 +18,8 @@ package struct CheckOutput {
     private static let maxListedKeys = 32
 
     package private(set) var check = CredentialCheck()
-    /// Tells `HookPacer` when the next check may follow.
-    package private(set) var ending = HookPacer.Ending.succeeded
+    /// Tells `DriverAndHookPacer` when the next check may follow.
+    package private(set) var ending = DriverAndHookPacer.Ending.succeeded
 
     /// - Parameters:
     ///   - secret: as it was at the run's start.

@@ -103,7 +103,9 @@ struct CheckSchedule {
     mutating func noteStart(of id: SecretID) { plan(id, at: nil) }
 
     /// Plans the next check, unless one has become due meanwhile.
-    mutating func noteEnd(of id: SecretID, _ ending: HookPacer.Ending, _ store: ReplicatedStore, at now: Moment) {
+    mutating func noteEnd(
+        of id: SecretID, _ ending: DriverAndHookPacer.Ending, _ store: ReplicatedStore, at now: Moment
+    ) {
         guard entries[id]?.due == nil, let secret = store.secret(id) else { return }
         switch ending {
         case .postponed: plan(id, at: now + .seconds(1))

@@ -12,7 +12,7 @@ import Store
 ///     due ──run──▶ running ──ended──▶ being committed ──still due──▶ resting ──▶ due
 ///
 /// The pauses of a failed rotation are also in the store, so that a new leader keeps them.
-package struct HookPacer {
+package struct DriverAndHookPacer {
     package enum Event {
         case tick
         /// The program has ended, and its result was applied or refused.
@@ -53,11 +53,11 @@ package struct HookPacer {
         /// If the latest runs were all postponed, when the first of them ended.
         var postponedSince: Moment?
         /// The run after which the rest began.
-        var run: HookRun
+        var run: DriverOrHookRun
 
         /// Whether a run must wait. It need not if something has changed that may make it succeed, such as a seed, an
         /// option or its server's task.
-        func holdsBack(_ next: HookRun, at now: Moment) -> Bool {
+        func holdsBack(_ next: DriverOrHookRun, at now: Moment) -> Bool {
             now < until && run.seeds == next.seeds && run.program == next.program && run.servers == next.servers
                 && run.isHeld == next.isHeld
         }
@@ -75,7 +75,7 @@ package struct HookPacer {
     private static let maxStartsAtOnce = 4
     private static let backoff = Backoff<Duration>(from: .seconds(1), upTo: .seconds(300))
 
-    private var running: [SecretID: HookRun] = [:]
+    private var running: [SecretID: DriverOrHookRun] = [:]
     private var rests: [HookCall: Rest] = [:]
     private var logins = LoginGuard()
     private var checks = CheckSchedule()
@@ -87,7 +87,7 @@ package struct HookPacer {
     /// Takes one event and returns the programs to start.
     package mutating func step(
         _ event: Event, store: ReplicatedStore, _ around: Surroundings = Surroundings(), at now: Moment, time: Timestamp
-    ) -> [HookRun] {
+    ) -> [DriverOrHookRun] {
         checks.noticeChanges(store, observed: around.observed.tasks, at: now)
         if case .ended(let call, let ending) = event, let run = running.removeValue(forKey: call.secret) {
             noteEnd(of: run, ending, store, at: now)
@@ -98,7 +98,7 @@ package struct HookPacer {
             let isDue = Set(due)
             rests = rests.filter { isDue.contains($0.key) }
         }
-        var started: [HookRun] = []
+        var started: [DriverOrHookRun] = []
         // Programs that have not failed go first, so that broken ones starve no other.
         let calls = due.filter { rests[$0] == nil } + due.filter { rests[$0] != nil }
         for call in calls + checks.dueChecks(in: store, at: now, atMost: Self.maxChecksAtOnce)
@@ -124,8 +124,10 @@ package struct HookPacer {
     /// Prepares the run of a call that is due; `nil`: the call has to wait.
     private func admitRun(
         _ call: HookCall, _ store: ReplicatedStore, _ around: Surroundings, at now: Moment, time: Timestamp
-    ) -> HookRun? {
-        guard var run = HookRun(call, in: store, around, at: time), mayStart(run, store, at: now) else { return nil }
+    ) -> DriverOrHookRun? {
+        guard var run = DriverOrHookRun(call, in: store, around, at: time), mayStart(run, store, at: now) else {
+            return nil
+        }
         switch logins.judgeStart(of: run, in: store, at: now, time: time) {
         case .start: break
         case .wait: return nil
@@ -142,7 +144,7 @@ package struct HookPacer {
         checkStarts.count < Self.maxChecksAtOnce && checkStarts.values.allSatisfy { now >= $0 + Self.busyTimeOfCheck }
     }
 
-    private mutating func noteEnd(of run: HookRun, _ ending: Ending, _ store: ReplicatedStore, at now: Moment) {
+    private mutating func noteEnd(of run: DriverOrHookRun, _ ending: Ending, _ store: ReplicatedStore, at now: Moment) {
         let call = run.call
         logins.noteEnd(of: run, ending, store, at: now)
         guard call.program != .check else {
@@ -160,7 +162,7 @@ package struct HookPacer {
         rests[call] = Rest(until: now + pause, backoff: backoff.doubled(), run: run)
     }
 
-    private func mayStart(_ run: HookRun, _ store: ReplicatedStore, at now: Moment) -> Bool {
+    private func mayStart(_ run: DriverOrHookRun, _ store: ReplicatedStore, at now: Moment) -> Bool {
         if rests[run.call]?.holdsBack(run, at: now) == true { return false }
         guard !run.awaitsServer, !run.awaitsSeeds(in: store) else { return false }
         guard !run.isOfHook || running.values.count(where: \.isOfHook) < Self.maxHooksAtOnce else { return false }

@@ -6,7 +6,7 @@ import Store
 // An outside store may refuse a driver's login, or ask it for a pause. This file reads such answers from a run's exit code and
 // files, and tells `LoginGuard` what kind of run it is judging.
 
-extension HookRun {
+extension DriverOrHookRun {
     /// Whether the program is a driver that reads an outside store.
     var readsStore: Bool { login?.isOfStore == true }
 
@@ -36,7 +36,7 @@ extension HookRun {
     }
 
     /// What the failure of this run means for later ones.
-    package func ending(ofFailure code: DriverExit?, _ files: DriverOutput.Files) -> HookPacer.Ending {
+    package func ending(ofFailure code: DriverExit?, _ files: DriverOutput.Files) -> DriverAndHookPacer.Ending {
         guard code != .refused else { return .refused }
         guard readsStore else { return .failed }
         guard code != .seedRefused || call.program != .obtain else { return .refused }
@@ -45,7 +45,7 @@ extension HookRun {
     }
 
     /// Whether a user's request stays open after this ending, so that the run is repeated after the store's pause.
-    package func keepsRequest(after ending: HookPacer.Ending) -> Bool {
+    package func keepsRequest(after ending: DriverAndHookPacer.Ending) -> Bool {
         guard case .limited(let pause) = ending else { return false }
         return pause <= .seconds(patience.leftSeconds)
     }

@@ -13,7 +13,7 @@ import Wire
 /// A run can take minutes, and the store changes meanwhile. So the run copies what it needs when it begins, and its
 /// result is later judged against that copy. For example, a run that rotates a database's password holds the version of
 /// the administrator's password (its *seed*), and the address of the database's task (its *server*).
-package struct HookRun: Sendable {
+package struct DriverOrHookRun: Sendable {
     /// A value that the program finds in a file.
     package struct File: Sendable {
         /// Below the run's folder.
@@ -65,7 +65,7 @@ package struct HookRun: Sendable {
     var patience = LoginGuard.Patience()
 
     /// `nil`: the secret is gone, or one of its seeds has no valid value yet.
-    init?(_ call: HookCall, in store: ReplicatedStore, _ around: HookPacer.Surroundings, at time: Timestamp) {
+    init?(_ call: HookCall, in store: ReplicatedStore, _ around: DriverAndHookPacer.Surroundings, at time: Timestamp) {
         guard let secret = store.secret(call.secret) else { return nil }
         let isGenerating = call.program == .obtain && secret.spec?.driver == nil
         seedNames = store.rotationQueries.seedNames(of: secret, version: call.version)

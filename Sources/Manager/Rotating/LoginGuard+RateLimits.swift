@@ -30,7 +30,7 @@ extension LoginGuard {
     /// If the store names no pause, this gives ours, in seconds.
     private static let backoff = Backoff<UInt64>(from: 1, upTo: 64)
 
-    func patience(for run: HookRun, at now: Moment) -> Patience {
+    func patience(for run: DriverOrHookRun, at now: Moment) -> Patience {
         guard let limit = run.login.flatMap({ logins[$0]?.limit }), limit.isRecent(at: now) else {
             return Patience(leftSeconds: Self.longestDelaySeconds)
         }
@@ -42,7 +42,7 @@ extension LoginGuard {
 
     /// Judges a run that is due during a store's pause. Most runs simply wait. A run that a user has asked for fails once
     /// without being started, so that the waiting command can say why it waits. The user's request stays open.
-    func judgeLimited(_ run: HookRun, by limit: Limit, at now: Moment) -> Verdict {
+    func judgeLimited(_ run: DriverOrHookRun, by limit: Limit, at now: Moment) -> Verdict {
         let seconds = Self.seconds(from: now, to: limit.until)
         let isTold = run.isDelayed && seconds <= patience(for: run, at: now).leftSeconds
         guard run.isAsked, !isTold else { return .wait }

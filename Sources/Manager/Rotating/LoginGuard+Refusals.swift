@@ -24,7 +24,7 @@ extension LoginGuard {
         /// The refusals in a row of runs that no user asked for. A user's typing error must not stop other secrets.
         private let unaskedCount: Int
 
-        init(of run: HookRun, after earlier: Refusal?, in store: ReplicatedStore, at now: Moment) {
+        init(of run: DriverOrHookRun, after earlier: Refusal?, in store: ReplicatedStore, at now: Moment) {
             let stored = store.secret(run.call.secret)
             let fault =
                 switch run.call.program {
@@ -40,14 +40,14 @@ extension LoginGuard {
         }
 
         /// Decides whether a run may use the refused login now.
-        func judgeStart(of run: HookRun, in store: ReplicatedStore, at now: Moment) -> Verdict {
+        func judgeStart(of run: DriverOrHookRun, in store: ReplicatedStore, at now: Moment) -> Verdict {
             guard now < moment + pause(for: run) else { return .start }
             guard run.readsStore else { return .wait }
             if mayRetry(run, in: store) { return .start }
             return run.isRoutineCheck ? .wait : .fail(Obstacle(fault: fault(of: run, in: store)))
         }
 
-        private func pause(for run: HookRun) -> Duration {
+        private func pause(for run: DriverOrHookRun) -> Duration {
             let isRefusedOften = unaskedCount >= Self.maxUnasked && !run.isAsked
             return run.readsStore || isRefusedOften ? Self.hold : Self.shortPause
         }
@@ -56,7 +56,7 @@ extension LoginGuard {
         ///
         /// The refused secret may, at the pace of its own failures. Another secret may only on a user's later request: with
         /// `--force`, or if the refused secret is gone, changed or part of that request, as when a deploy is repeated.
-        private func mayRetry(_ run: HookRun, in store: ReplicatedStore) -> Bool {
+        private func mayRetry(_ run: DriverOrHookRun, in store: ReplicatedStore) -> Bool {
             let isOwn = run.call.secret == secret.id
             if isOwn, run.call.program == .obtain { return true }
             guard run.request > index else { return false }
@@ -71,7 +71,7 @@ extension LoginGuard {
 
         /// Tells a user why a run was not tried. The users of one stack learn neither the name nor the output of another
         /// stack's secret.
-        private func fault(of run: HookRun, in store: ReplicatedStore) -> Fault {
+        private func fault(of run: DriverOrHookRun, in store: ReplicatedStore) -> Fault {
             let isShown = secret.stack == run.secret.stack
             return Fault(
                 text: "not tried, since the same login has failed for \(isShown ? secret.name : "another secret") "
@@ -79,7 +79,7 @@ extension LoginGuard {
                 output: isShown ? output : ProgramOutput())
         }
 
-        private func wayToRetry(_ run: HookRun, isShown: Bool, in store: ReplicatedStore) -> String {
+        private func wayToRetry(_ run: DriverOrHookRun, isShown: Bool, in store: ReplicatedStore) -> String {
             // A command removes a new secret again if it has got no value, so there would be nothing to rotate.
             let isNew = run.secret.versions.isEmpty
             guard unchangedSecret(in: store) != nil else {

@@ -58,7 +58,7 @@ struct LoginGuard {
     private(set) var logins: [LoginID: Login] = [:]
 
     /// Decides whether a run that is due may use its login now.
-    func judgeStart(of run: HookRun, in store: ReplicatedStore, at now: Moment, time: Timestamp) -> Verdict {
+    func judgeStart(of run: DriverOrHookRun, in store: ReplicatedStore, at now: Moment, time: Timestamp) -> Verdict {
         guard let id = run.login else { return .start }
         if run.awaitsStoredPause(at: time) { return .wait }
         guard let login = logins[id] else { return .start }
@@ -70,13 +70,15 @@ struct LoginGuard {
         return login.refusal?.judgeStart(of: run, in: store, at: now) ?? .start
     }
 
-    mutating func noteStart(of run: HookRun, at now: Moment) {
+    mutating func noteStart(of run: DriverOrHookRun, at now: Moment) {
         guard let id = run.login, run.obstacle == nil else { return }
         if logins[id] == nil { logins = logins.filter { Self.isRemembered($0.value, at: now) } }
         logins[id, default: Login()].running.insert(run.call.secret)
     }
 
-    mutating func noteEnd(of run: HookRun, _ ending: HookPacer.Ending, _ store: ReplicatedStore, at now: Moment) {
+    mutating func noteEnd(
+        of run: DriverOrHookRun, _ ending: DriverAndHookPacer.Ending, _ store: ReplicatedStore, at now: Moment
+    ) {
         guard let id = run.login, run.obstacle == nil, var login = logins[id] else { return }
         login.running.remove(run.call.secret)
         let isOvertaken = login.overtaken.remove(run.call.secret) != nil

@@ -14,7 +14,7 @@ package struct TokenOrder: Sendable {
     /// Lets a server whose clock is a little behind accept a new token.
     private static let backdatingSeconds: UInt64 = 60
 
-    package let key: HookRun.File
+    package let key: DriverOrHookRun.File
     /// The variables for the signing driver, as `NAME=value`.
     package let environment: [String]
     /// The service that the token is for; none if it is for a driver.
@@ -60,7 +60,7 @@ package struct TokenOrder: Sendable {
             "stack": .string(subject.stack), subject.kind.rawValue: .string(subject.name),
             "\(subject.kind.rawValue)_id": .string(subject.id),
         ]
-        key = HookRun.File(path: "valid/\(IdentityContract.keyFile)", secret: issuer.id, version: signing)
+        key = DriverOrHookRun.File(path: "valid/\(IdentityContract.keyFile)", secret: issuer.id, version: signing)
         environment = [
             "\(IdentityContract.keyID)=\(signing.obtained?.keyID ?? "")", "\(IdentityContract.claims)=\(claims.text)",
         ]

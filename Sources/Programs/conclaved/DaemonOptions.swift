@@ -27,7 +27,7 @@ struct DaemonOptions: Equatable, Sendable {
     /// The node's name; empty: the host name.
     var name = ""
     var taskUsers = TaskUsers()
-    var hooks = HookRunner.Options()
+    var hooks = DriverAndHookRunner.Options()
     /// Empty: an ID without an account.
     var hookUser = ""
     /// Socket of the container engine, or `none`; empty: Docker's and Podman's default sockets are tried.

@@ -228,7 +228,7 @@ final class Running {
             logger: logger, agentOptions: agent, version: programVersion, backups: options.backups)
         let networks = LinuxNetworks(
             networkSupport, containers: engine, driverUser: hookUser.uid, version: programVersion, host: environment)
-        parts.hooks = HookRunner(
+        parts.hooks = DriverAndHookRunner(
             host: environment, options: options.hooks, user: hookUser,
             authorityUser: Result { () throws(SystemError) in try options.taskUsers.authorityUser(in: environment.files)
             }, networks: networks,

@@ -10,7 +10,7 @@ import TaskHelper
 import Wire
 
 /// Runs the hooks and drivers in one folder of a manager's host, and the shipped drivers, as a user without privileges.
-package final class HookRunner: Hooks {
+package final class DriverAndHookRunner: Hooks {
     package struct Options: Hashable, Sendable {
         /// Has a folder for each hook or driver, with the programs `obtain`, `prepare`, `retire` and `check`.
         package var folder = "/etc/conclave/hooks"

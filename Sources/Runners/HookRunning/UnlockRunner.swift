@@ -24,7 +24,7 @@ package final class UnlockRunner: UnlockCommands {
             guard let text = end.files[Self.output] else { return done(.failure("it prints nothing")) }
             done(text.count < Self.outputBytes ? .text(text) : .failure("it prints 4 KiB or more"))
         }
-        let folder = HookRunner.runFolder
+        let folder = DriverAndHookRunner.runFolder
         let arguments = [
             "conclave-hook", "hook", "keeps-root", "uid=0", "gid=0", "directory=/", "folder=\(folder)",
             "collect=\(Self.outputBytes):\(Self.output)", "--", "/bin/sh", "-c", line,
@@ -32,7 +32,7 @@ package final class UnlockRunner: UnlockCommands {
         do {
             var request = SpawnRequest(
                 program: try Helper.path(on: host), arguments: arguments,
-                environment: ["PATH=\(HookRunner.searchPath)", "HOME=/root", "TMPDIR=\(folder)/tmp"])
+                environment: ["PATH=\(DriverAndHookRunner.searchPath)", "HOME=/root", "TMPDIR=\(folder)/tmp"])
             request.diesWithParent = true
             try process.startHook(request, within: limit, on: host)
         } catch {

@@ -1,7 +1,7 @@
 import Admission
 import Bytes
 import Model
-import Planning
+import Rotating
 import Store
 import Wire
 

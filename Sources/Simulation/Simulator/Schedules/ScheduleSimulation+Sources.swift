@@ -1,7 +1,7 @@
 import Admission
 import Bytes
 import Model
-import Planning
+import Rotating
 import Store
 import Wire
 
@@ -29,14 +29,14 @@ extension ScheduleSimulation {
 
     /// - Parameter isHeard: whether the leader lives to commit the result.
     @discardableResult
-    func finishProgram(_ program: Program, isHeard: Bool) -> HookPacer.Ending {
+    func finishProgram(_ program: Program, isHeard: Bool) -> DriverAndHookPacer.Ending {
         let run = program.run
         let call = program.run.call
         for login in program.logins where !sources.logins.contains(login) {
             recordViolation("T1: the seed \(login) was retired under a program of \(run.secret.name)")
         }
         let fails = (run.isOfDriver || call.program != .obtain) && (now < sources.downUntil || strikes(oneIn: 8))
-        let ending: HookPacer.Ending = !fails ? .succeeded : below(8) == 0 ? .refused : .failed
+        let ending: DriverAndHookPacer.Ending = !fails ? .succeeded : below(8) == 0 ? .refused : .failed
         if fails { note(call.program == .prepare ? .prepareFailed : .sourceFailed) }
         guard call.program != .check else { return ending }
         guard call.program != .obtain else {
@@ -59,7 +59,7 @@ extension ScheduleSimulation {
         return ending
     }
 
-    private func finishObtain(_ program: Program, _ ending: HookPacer.Ending, isHeard: Bool) {
+    private func finishObtain(_ program: Program, _ ending: DriverAndHookPacer.Ending, isHeard: Bool) {
         let run = program.run
         let texts = ending == .succeeded ? obtainFiles(program, isHeard: isHeard) : [:]
         guard isHeard else { return }

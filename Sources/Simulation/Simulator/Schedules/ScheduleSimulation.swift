@@ -3,6 +3,7 @@ import Bytes
 import Model
 import Planning
 import Queries
+import Rotating
 import Store
 import Wire
 
@@ -23,7 +24,7 @@ package final class ScheduleSimulation {
 
     /// A program that runs, and has its effect when it ends.
     struct Program {
-        let run: HookRun
+        let run: DriverOrHookRun
         let start: Timestamp
         let end: Timestamp
         /// The values of its seeds.
@@ -47,7 +48,7 @@ package final class ScheduleSimulation {
     private let seed: UInt64
     private var generator: SplitMix
     private var planner: Planner
-    private var pacer = HookPacer()
+    private var pacer = DriverAndHookPacer()
     private var violation: String?
     private var outage = start..<start
 
@@ -110,7 +111,7 @@ package final class ScheduleSimulation {
             finishProgram(program, isHeard: false)
         }
         programs = []
-        pacer = HookPacer()
+        pacer = DriverAndHookPacer()
         ledger = [:]
         planner = Planner(generator: SplitMix(seed: generator.next()))
     }
@@ -149,7 +150,7 @@ package final class ScheduleSimulation {
         return times.min()
     }
 
-    private func stepPacer(_ event: HookPacer.Event) {
+    private func stepPacer(_ event: DriverAndHookPacer.Event) {
         let moment = Moment.zero + .milliseconds((now.rawValue - Self.start.rawValue) / 1_000_000)
         for run in pacer.step(event, store: store, at: moment, time: now) {
             let length = run.isOfDriver && strikes(oneIn: 5) ? 30_000 : below(1000)
