@@ -1,5 +1,6 @@
 import Applying
 import Bytes
+import Meanings
 import Model
 import Store
 import Wire

@@ -1,6 +1,7 @@
 import Admission
 import Bytes
 import ManagerState
+import Meanings
 import Model
 import Queries
 import Store

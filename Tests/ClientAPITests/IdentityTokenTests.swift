@@ -1,6 +1,7 @@
 import Applying
 import Bytes
 import DriverContract
+import Meanings
 import Model
 import Queries
 import Reporting

@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 import Store
 import Testing

@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 import Testing
 import Wire

@@ -1,5 +1,6 @@
 import Bytes
 import Consumers
+import Meanings
 import Model
 import Testing
 

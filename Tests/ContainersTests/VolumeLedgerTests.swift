@@ -1,5 +1,6 @@
 import Bytes
 import Containers
+import Meanings
 import Model
 import TestSupport
 import Testing

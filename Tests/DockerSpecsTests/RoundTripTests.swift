@@ -1,5 +1,6 @@
 import Bytes
 import DockerSpecs
+import Meanings
 import Model
 import TestSupport
 import Testing

@@ -1,4 +1,5 @@
 import Gateways
+import Meanings
 import Model
 import Testing
 

@@ -1,6 +1,7 @@
 import Bytes
 import Compose
 import Foundation
+import Meanings
 import Model
 import SharedRules
 import Store

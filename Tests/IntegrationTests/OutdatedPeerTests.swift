@@ -5,6 +5,7 @@ import Foundation
 import Identity
 import Link
 import Linux
+import Meanings
 import Model
 import Sealing
 import TestSupport

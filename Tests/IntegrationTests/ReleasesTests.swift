@@ -1,6 +1,7 @@
 import Bytes
 import DaemonTools
 import Foundation
+import Meanings
 import Model
 import TestSupport
 import TestTraits

@@ -1,6 +1,7 @@
 import Bytes
 import Cryptography
 import Identity
+import Meanings
 import Membership
 import MembershipSupport
 import Model

@@ -2,6 +2,7 @@ import Bytes
 import Link
 import Linux
 import Logging
+import Meanings
 import Membership
 import Model
 import Platform

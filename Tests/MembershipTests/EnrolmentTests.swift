@@ -2,6 +2,7 @@ import Bytes
 import Cryptography
 import Identity
 import KeyManagement
+import Meanings
 import Membership
 import MembershipSupport
 import Model

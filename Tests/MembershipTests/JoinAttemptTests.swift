@@ -1,3 +1,4 @@
+import Meanings
 import Membership
 import Model
 import Testing

@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Membership
 import Model
 import Queries

@@ -1,6 +1,7 @@
 import Bytes
 import Glibc
 import Linux
+import Meanings
 import Model
 import Platform
 import TestSupport

@@ -4,6 +4,7 @@ import KeyManagement
 import Linux
 import Logging
 import Managing
+import Meanings
 import Membership
 import Model
 import Platform

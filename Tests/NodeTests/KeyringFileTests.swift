@@ -1,5 +1,6 @@
 import Bytes
 import Cryptography
+import Meanings
 import Membership
 import Model
 import Platform

@@ -2,6 +2,7 @@ import Admission
 import Applying
 import Bytes
 import DriverContract
+import Meanings
 import Model
 import Queries
 import Store

@@ -1,4 +1,5 @@
 import Applying
+import Meanings
 import Model
 import Queries
 import Reporting

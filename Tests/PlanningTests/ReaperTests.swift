@@ -1,3 +1,4 @@
+import Meanings
 import Model
 import Store
 import Testing

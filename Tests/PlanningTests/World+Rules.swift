@@ -1,5 +1,6 @@
 import Bytes
 import Dispatching
+import Meanings
 import Model
 import Reporting
 import Store

@@ -1,4 +1,5 @@
 import Glibc
+import Meanings
 import Model
 import Networking
 import Platform

@@ -2,6 +2,7 @@ import Bytes
 import Containers
 import Glibc
 import Linux
+import Meanings
 import Model
 import Platform
 import Testing

@@ -1,5 +1,6 @@
 import Bytes
 import Foundation
+import Meanings
 import Model
 import Platform
 import TestSupport

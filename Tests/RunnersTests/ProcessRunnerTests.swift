@@ -1,6 +1,7 @@
 import Bytes
 import Containers
 import Glibc
+import Meanings
 import Model
 import Platform
 import TestSupport

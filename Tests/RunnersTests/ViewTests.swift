@@ -1,5 +1,6 @@
 import Glibc
 import Linux
+import Meanings
 import Model
 import Platform
 import Testing

@@ -1,5 +1,6 @@
 import Admission
 import Bytes
+import Meanings
 import Model
 import Store
 import Testing

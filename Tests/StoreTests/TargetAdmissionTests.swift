@@ -1,5 +1,6 @@
 import Admission
 import Applying
+import Meanings
 import Model
 import Store
 import Testing

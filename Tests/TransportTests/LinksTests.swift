@@ -5,6 +5,7 @@ import KeyManagement
 import Link
 import Linux
 import Logging
+import Meanings
 import Membership
 import Model
 import Platform

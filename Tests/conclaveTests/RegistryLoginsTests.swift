@@ -1,5 +1,6 @@
 import Bytes
 import DockerJSON
+import Meanings
 import Model
 import Testing
 import Text

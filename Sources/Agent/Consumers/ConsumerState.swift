@@ -1,4 +1,5 @@
 import DockerJSON
+import Meanings
 import Model
 
 /// A container by its engine's ID, or a unit of systemd by its name.

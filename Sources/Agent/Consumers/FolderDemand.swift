@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The granted folders that a node asks for, and the claims that wait for them.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The output of `systemctl show`: for each unit, lines of `Name=value` and then an empty line.

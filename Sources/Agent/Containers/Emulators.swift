@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The processors that a host runs containers for: its own, and those that `binfmt_misc` has an emulator for.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The life of one task's gateway. Its *keeper* is the process that holds the task's socket.

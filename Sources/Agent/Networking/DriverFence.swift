@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The nftables table that keeps one run of a deployer's driver out of other stacks' networks, however it spells an

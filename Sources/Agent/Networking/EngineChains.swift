@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Facts about the host's container engine, derived from the names of its nftables chains.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Our few rules in iptables, where engines and host firewalls drop what they don't know. They let through what our own

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// A chain of the host's own firewall whose policy drops forwarded packets.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Lets a host forward our packets without making it a router.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// One thing that a driver does to its host.

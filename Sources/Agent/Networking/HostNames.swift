@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The names and numbers of what a node makes on its host. None of them contains a user's text.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Docker answers names at 127.0.0.11 in each container, and many configurations of nginx and HAProxy name that address.

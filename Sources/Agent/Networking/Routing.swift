@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The difference between our routes and routing rules on a host, and those that a plan needs.

@@ -1,4 +1,5 @@
 import DomainNames
+import Meanings
 import Model
 import NameService
 

@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import Meanings
 import Model
 import Platform
 import Worker

@@ -1,4 +1,5 @@
 import Masking
+import Meanings
 import Model
 import Platform
 import Worker

@@ -1,5 +1,6 @@
 import DockerJSON
 import DomainNames
+import Meanings
 import Model
 import Platform
 import Worker

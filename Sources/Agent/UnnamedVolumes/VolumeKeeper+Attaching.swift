@@ -1,4 +1,5 @@
 import Containers
+import Meanings
 import Model
 import Platform
 import Text

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 // MARK: - Changing a task's files

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The ports on which a task's predecessor listened, and on which the task does not listen yet.

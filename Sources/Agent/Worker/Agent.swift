@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 
 /// A node's agent: its session with the dispatcher, the tasks that it runs and the values that it holds.

@@ -1,4 +1,5 @@
 import Masking
+import Meanings
 import Model
 
 /// One change of a task's files.

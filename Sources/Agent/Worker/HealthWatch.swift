@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// A running task's health, derived from checks that the driver carries out.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// When, and how far, a node searches one task's log for that task's values.

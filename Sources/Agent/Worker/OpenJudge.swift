@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Decides whether an open of a task's file counts: it does for the task's own processes and its on-change command.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Lets a masked reader's output begin where a line begins.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 // A refused request is recorded in the audit trail. So a client that fetches output without being asked to first checks

@@ -1,5 +1,6 @@
 import Bytes
 import Linux
+import Meanings
 import Model
 import Wire
 

@@ -1,4 +1,5 @@
 import Linux
+import Meanings
 import Model
 import Wire
 

@@ -1,6 +1,7 @@
 import DockerJSON
 import DockerSpecs
 import HTTP
+import Meanings
 import Model
 import Text
 

@@ -1,4 +1,5 @@
 import DockerJSON
+import Meanings
 import Model
 
 // `Manual/Reference/Metrics.md` is generated from these declarations.

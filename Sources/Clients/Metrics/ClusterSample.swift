@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Everything that one daemon has reported about itself and its cluster at one moment.

@@ -1,4 +1,5 @@
 import HostChecks
+import Meanings
 import Model
 import Text
 

@@ -1,4 +1,5 @@
 import DockerJSON
+import Meanings
 import Model
 import Text
 

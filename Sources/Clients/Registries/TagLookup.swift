@@ -1,5 +1,6 @@
 import DockerJSON
 import HTTP
+import Meanings
 import Model
 import Text
 

@@ -1,5 +1,6 @@
 import CLinux
 import Glibc
+import Meanings
 import Model
 import Platform
 

@@ -1,6 +1,7 @@
 import Bytes
 import CLinux
 import Glibc
+import Meanings
 import Model
 import Platform
 import Wire

@@ -2,6 +2,7 @@ import Bytes
 import ClientAPI
 import Identity
 import Managing
+import Meanings
 import Model
 import Platform
 import Store

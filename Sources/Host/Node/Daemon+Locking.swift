@@ -3,6 +3,7 @@ import Cryptography
 import KeyManagement
 import Logging
 import Managing
+import Meanings
 import Model
 import Platform
 import Sealing

@@ -5,6 +5,7 @@ import Identity
 import Logging
 import ManagerState
 import Managing
+import Meanings
 import Membership
 import Model
 import NodeAgent

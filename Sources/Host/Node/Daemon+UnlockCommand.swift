@@ -1,6 +1,7 @@
 import Bytes
 import Cryptography
 import Logging
+import Meanings
 import Model
 import Platform
 import Sealing

@@ -1,6 +1,7 @@
 import Cryptography
 import Logging
 import Managing
+import Meanings
 import Membership
 import Model
 import Platform

@@ -1,4 +1,5 @@
 import ClientAPI
+import Meanings
 import Model
 import Platform
 import Transport

@@ -1,5 +1,6 @@
 import Dispatching
 import Managing
+import Meanings
 import Model
 import NodeAgent
 import Relaying

@@ -2,6 +2,7 @@ import Cryptography
 import Glibc
 import Identity
 import Link
+import Meanings
 import Membership
 import Model
 import Platform

@@ -1,4 +1,5 @@
 import KeyManagement
+import Meanings
 import Model
 import NodeAgent
 

@@ -1,6 +1,7 @@
 import Link
 import Logging
 import Managing
+import Meanings
 import Model
 import Sealing
 import Transport

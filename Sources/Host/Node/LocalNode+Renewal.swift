@@ -2,6 +2,7 @@ import Identity
 import KeyManagement
 import Logging
 import Managing
+import Meanings
 import Membership
 import Model
 import Platform

@@ -5,6 +5,7 @@ import KeyManagement
 import Link
 import Logging
 import Managing
+import Meanings
 import Membership
 import Model
 import NodeAgent

@@ -2,6 +2,7 @@ import Bytes
 import Cryptography
 import KeyManagement
 import Link
+import Meanings
 import Membership
 import Model
 import Platform

@@ -1,6 +1,7 @@
 import Applying
 import Bytes
 import Managing
+import Meanings
 import Membership
 import Model
 import Platform

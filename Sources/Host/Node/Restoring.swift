@@ -2,6 +2,7 @@ import Applying
 import Bytes
 import Cryptography
 import Managing
+import Meanings
 import Membership
 import Model
 import Platform

@@ -1,6 +1,7 @@
 import Bytes
 import Cryptography
 import Glibc
+import Meanings
 import Model
 import Platform
 import Sealing

@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 
 /// What only Docker or Podman can do for a node: images, volumes, and the containers that others have started.

@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 
 /// The kind, mode, owner and size of the file at a path.

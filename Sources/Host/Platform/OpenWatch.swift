@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Reports when tasks' files are opened. No process ever waits for it. On the loop's thread.

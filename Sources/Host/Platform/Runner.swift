@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 
 /// All that a runner needs to run one task; never a value.

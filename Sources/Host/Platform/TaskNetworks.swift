@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// A node's part in the cluster's networks: its links, rules, names and published ports. On the loop's thread.

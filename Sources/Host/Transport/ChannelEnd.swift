@@ -1,6 +1,7 @@
 import Bytes
 import Cryptography
 import Link
+import Meanings
 import Model
 import Platform
 import Wire

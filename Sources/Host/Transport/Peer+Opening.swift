@@ -1,6 +1,7 @@
 import Bytes
 import Identity
 import Link
+import Meanings
 import Model
 import Platform
 import Wire

@@ -2,6 +2,7 @@ import Bytes
 import Cryptography
 import Identity
 import Link
+import Meanings
 import Model
 import Platform
 import Wire

@@ -1,6 +1,7 @@
 import Admission
 import Applying
 import Bytes
+import Meanings
 import Model
 import Queries
 import Schedules

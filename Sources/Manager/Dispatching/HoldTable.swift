@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The tasks whose handovers hold their services' connections, kept task by task so that a large service costs no scan.

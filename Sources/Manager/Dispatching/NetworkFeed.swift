@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// What one node may see of the `NetworkDirectory`, and the rows that it is still owed.

@@ -1,6 +1,7 @@
 import Bytes
 import Cryptography
 import Identity
+import Meanings
 import Model
 
 /// A manager's issuing key with its certificate. It exists only in memory, and is replaced whenever it would end before

@@ -2,6 +2,7 @@ import Bytes
 import Cryptography
 import Identity
 import ManagerState
+import Meanings
 import Model
 import Sealing
 import Store

@@ -1,6 +1,7 @@
 import Bytes
 import Cryptography
 import ManagerState
+import Meanings
 import Model
 import Sealing
 import Store

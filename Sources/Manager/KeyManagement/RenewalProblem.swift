@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Why a node's certificate is overdue, or that its clock is wrong.

@@ -1,6 +1,7 @@
 import Bytes
 import Certificates
 import Cryptography
+import Meanings
 import Model
 import Sealing
 import Wire

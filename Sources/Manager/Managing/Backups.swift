@@ -1,5 +1,6 @@
 import Cryptography
 import KeyManagement
+import Meanings
 import Model
 import Platform
 import Sealing

@@ -1,4 +1,5 @@
 import Glibc
+import Meanings
 import Model
 import Raft
 import RaftLog

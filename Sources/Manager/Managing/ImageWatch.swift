@@ -1,5 +1,6 @@
 import DriverContract
 import Logging
+import Meanings
 import Model
 import Platform
 import Queries

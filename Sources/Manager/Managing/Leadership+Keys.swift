@@ -1,6 +1,7 @@
 import Bytes
 import KeyManagement
 import Logging
+import Meanings
 import Membership
 import Model
 import Store

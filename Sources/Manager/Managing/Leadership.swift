@@ -2,6 +2,7 @@ import Bytes
 import ClientAPI
 import Dispatching
 import KeyManagement
+import Meanings
 import Membership
 import Model
 import Planning

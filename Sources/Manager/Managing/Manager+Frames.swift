@@ -2,6 +2,7 @@ import ClientAPI
 import Dispatching
 import KeyManagement
 import Link
+import Meanings
 import Model
 import Platform
 import Raft

@@ -2,6 +2,7 @@ import Bytes
 import KeyManagement
 import Logging
 import ManagerState
+import Meanings
 import Model
 import Platform
 import RaftLog

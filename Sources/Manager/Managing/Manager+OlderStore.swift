@@ -1,4 +1,5 @@
 import Logging
+import Meanings
 import Model
 import Platform
 import Store

@@ -1,5 +1,6 @@
 import Logging
 import ManagerState
+import Meanings
 import Model
 import Relaying
 import SharedRules

@@ -4,6 +4,7 @@ import ClientAPI
 import Cryptography
 import Identity
 import KeyManagement
+import Meanings
 import Membership
 import Model
 import Planning

@@ -6,6 +6,7 @@ import Dispatching
 import Identity
 import KeyManagement
 import ManagerState
+import Meanings
 import Model
 import Planning
 import Platform

@@ -1,5 +1,6 @@
 import ClientAPI
 import Logging
+import Meanings
 import Model
 import SharedRules
 import Store

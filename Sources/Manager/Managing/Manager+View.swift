@@ -3,6 +3,7 @@ import ClientAPI
 import Dispatching
 import KeyManagement
 import ManagerState
+import Meanings
 import Model
 import Planning
 import Platform

@@ -5,6 +5,7 @@ import Identity
 import KeyManagement
 import Logging
 import ManagerState
+import Meanings
 import Membership
 import Model
 import Platform

@@ -1,6 +1,7 @@
 import Applying
 import Bytes
 import Logging
+import Meanings
 import Model
 import Platform
 import Queries

@@ -2,6 +2,7 @@ import Bytes
 import DriverContract
 import KeyManagement
 import Logging
+import Meanings
 import Model
 import Platform
 import Reporting

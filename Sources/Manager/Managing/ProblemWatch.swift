@@ -1,6 +1,7 @@
 import Bytes
 import DriverContract
 import Logging
+import Meanings
 import Model
 import Platform
 import Reporting

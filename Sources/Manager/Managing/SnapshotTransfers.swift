@@ -1,5 +1,6 @@
 import Bytes
 import Logging
+import Meanings
 import Model
 import Platform
 import Raft

@@ -1,6 +1,7 @@
 import Bytes
 import ClientAPI
 import Cryptography
+import Meanings
 import Model
 import Relaying
 import Store

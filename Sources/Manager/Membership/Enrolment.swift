@@ -4,6 +4,7 @@ import Cryptography
 import Identity
 import KeyManagement
 import ManagerState
+import Meanings
 import Model
 import Store
 import Wire

@@ -1,5 +1,6 @@
 import Bytes
 import ManagerState
+import Meanings
 import Model
 import Queries
 import Raft

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Paces a change that goes through a service's tasks a few at a time, so that a bad change can't stop all of them at

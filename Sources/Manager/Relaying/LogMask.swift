@@ -1,5 +1,6 @@
 import Bytes
 import Masking
+import Meanings
 import Model
 import Wire
 

@@ -1,4 +1,5 @@
 import Masking
+import Meanings
 import Model
 import Store
 import Wire

@@ -1,4 +1,5 @@
 import ManagerState
+import Meanings
 import Model
 import Queries
 import Store

@@ -1,6 +1,7 @@
 import Bytes
 import ManagerState
 import Masking
+import Meanings
 import Model
 import Queries
 import SharedRules

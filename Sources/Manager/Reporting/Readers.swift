@@ -1,5 +1,6 @@
 import Bytes
 import DriverContract
+import Meanings
 import Model
 import Queries
 import SharedRules

@@ -1,5 +1,6 @@
 import DriverContract
 import Masking
+import Meanings
 import Model
 import Queries
 import SharedRules

@@ -1,5 +1,6 @@
 import Client
 import Linux
+import Meanings
 import Model
 import Platform
 

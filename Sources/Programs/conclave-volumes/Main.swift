@@ -3,6 +3,7 @@ import CommandLine
 import Glibc
 import HTTPServing
 import Linux
+import Meanings
 import Model
 import Platform
 import VolumePlugin

@@ -1,6 +1,7 @@
 import Client
 import HTTPServing
 import Linux
+import Meanings
 import Model
 import Platform
 import Text

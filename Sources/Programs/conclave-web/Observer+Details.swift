@@ -1,6 +1,7 @@
 import Causes
 import Client
 import DockerJSON
+import Meanings
 import Metrics
 import Model
 import Wire

@@ -1,5 +1,6 @@
 import Client
 import Linux
+import Meanings
 import Metrics
 import Model
 import Wire

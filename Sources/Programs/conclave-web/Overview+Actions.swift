@@ -1,4 +1,5 @@
 import Causes
+import Meanings
 import Metrics
 import Model
 import Text

@@ -1,3 +1,4 @@
+import Meanings
 import Metrics
 import Model
 

@@ -1,6 +1,7 @@
 import Causes
 import Compose
 import DockerJSON
+import Meanings
 import Metrics
 import Model
 import Text

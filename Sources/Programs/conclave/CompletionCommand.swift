@@ -1,6 +1,7 @@
 import Client
 import CommandLine
 import Glibc
+import Meanings
 import Model
 
 /// `conclave completion`, and the answers that its scripts ask for.

@@ -10,6 +10,7 @@ import HostAccess
 import HostNetworking
 import Linux
 import Logging
+import Meanings
 import Model
 import Node
 import NodeAgent

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The difference between two hosts' wall clocks, once it is large enough to make certificates look invalid.

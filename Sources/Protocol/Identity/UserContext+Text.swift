@@ -1,5 +1,6 @@
 import Bytes
 import Cryptography
+import Meanings
 import Model
 import Wire
 

@@ -1,6 +1,7 @@
 import Bytes
 import Cryptography
 import Identity
+import Meanings
 import Model
 
 /// A node's knowledge of the cluster's other nodes, as a `PeerAuthorizer` reads it.

@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 
 /// A stream's sending credit, and the frames that wait for more credit, in order.

@@ -1,41 +1,5 @@
 import Wire
 
-extension TaskStatus {
-    /// The status, cut to the size that a node may report for a task: the node may be hostile.
-    ///
-    /// Texts are truncated. Fields of a newer version are dropped altogether when they are too long.
-    package var bounded: TaskStatus {
-        var status = self
-        status.message = message.abridged
-        status.error = error.abridged
-        status.recordedFault = recordedFault?.bounded
-        status.folder = folder?.bounded
-        status.health = health?.outline
-        status.listeners = listeners.map { Listeners(among: $0.ports) }
-        if !nextDigest.isEmpty, !ImageName.isDigest(nextDigest) { status.nextDigest = "" }
-        status.nextError = state.hasEnded ? "" : nextError.abridged(to: Limits.sentenceBytes / 2)
-        status.volumeNotice = state.hasEnded ? "" : volumeNotice.abridged(to: Limits.sentenceBytes / 2)
-        status.containerID = containerID.prefix(bytes: Limits.sentenceBytes)
-        status.imageDigest = imageDigest.prefix(bytes: Limits.sentenceBytes)
-        // The warning shares the room of unknown fields, among which an earlier version keeps it.
-        status.imageWarning = imageWarning.prefix(bytes: Limits.sentenceBytes * 3 / 4)
-        if unknown.raw.count + status.imageWarning.utf8.count > Limits.sentenceBytes {
-            status.unknown = UnknownFields()
-        }
-        return status
-    }
-}
-
-extension HealthCheck {
-    /// The check without its command, which may be long or hold a password.
-    package var outline: HealthCheck {
-        var outline = self
-        outline.test = test.prefix(1).map { $0.prefix(bytes: 16) }
-        outline.unknown = UnknownFields()
-        return outline
-    }
-}
-
 extension Failure {
     /// The failure as a daemon sends or remembers it: a few KiB at most, whatever it quotes.
     package var bounded: Failure {
@@ -48,7 +12,7 @@ extension String {
     /// The text cut to `Limits.sentenceBytes`. The middle is dropped, since a verdict often follows a long quotation.
     package var abridged: String { abridged(to: Limits.sentenceBytes) }
 
-    func abridged(to bytes: Int) -> String {
+    package func abridged(to bytes: Int) -> String {
         guard utf8.count > bytes else { return self }
         let end = utf8.suffix(bytes / 4).drop(while: UTF8.isContinuation)
         let rest = "…" + String(decoding: end, as: UTF8.self)

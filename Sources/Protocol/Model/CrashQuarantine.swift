@@ -87,9 +87,4 @@ package struct CrashQuarantine: Sendable {
         defer { _ = exchange(outer) }
         return try body()
     }
-
-    /// Like `during`, but returns `nil` without running `body` if the work item is skipped.
-    package func performUnlessOmitted<Value>(_ workItem: WorkItem, _ body: () -> Value) -> Value? {
-        omits(workItem) ? nil : during(workItem, body)
-    }
 }

@@ -1,5 +1,6 @@
 import Containers
 import DockerJSON
+import Meanings
 import Model
 import Platform
 import Supervision

@@ -1,5 +1,6 @@
 import Containers
 import DockerJSON
+import Meanings
 import Model
 import Networking
 import Platform

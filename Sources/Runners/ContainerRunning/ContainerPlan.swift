@@ -1,6 +1,7 @@
 import Bytes
 import Containers
 import DockerJSON
+import Meanings
 import Model
 import Platform
 import Supervision

@@ -2,6 +2,7 @@ import Bytes
 import Containers
 import DockerJSON
 import HostAccess
+import Meanings
 import Model
 import Platform
 import Supervision

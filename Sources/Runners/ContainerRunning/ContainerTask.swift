@@ -3,6 +3,7 @@ import Containers
 import DockerJSON
 import Glibc
 import HostAccess
+import Meanings
 import Model
 import Platform
 import SecretFiles

@@ -1,6 +1,7 @@
 import Containers
 import DockerJSON
 import HostAccess
+import Meanings
 import Model
 import Platform
 import Supervision

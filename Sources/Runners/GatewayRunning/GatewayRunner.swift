@@ -1,6 +1,7 @@
 import Bytes
 import ContainerRunning
 import Gateways
+import Meanings
 import Model
 import Platform
 import Supervision

@@ -4,6 +4,7 @@ import Gateways
 import Glibc
 import HTTP
 import HostAccess
+import Meanings
 import Model
 import Platform
 import Supervision

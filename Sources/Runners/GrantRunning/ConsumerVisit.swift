@@ -4,6 +4,7 @@ import ContainerRunning
 import Containers
 import Glibc
 import HTTP
+import Meanings
 import Model
 import Platform
 import Supervision

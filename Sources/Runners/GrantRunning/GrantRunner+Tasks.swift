@@ -2,6 +2,7 @@ import Bytes
 import Consumers
 import ContainerRunning
 import HostAccess
+import Meanings
 import Model
 import Platform
 

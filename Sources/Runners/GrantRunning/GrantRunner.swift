@@ -1,6 +1,7 @@
 import Consumers
 import ContainerRunning
 import HostAccess
+import Meanings
 import Model
 import Platform
 import SecretFiles

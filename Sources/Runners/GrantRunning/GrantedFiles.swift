@@ -2,6 +2,7 @@ import Bytes
 import Cryptography
 import Glibc
 import HostAccess
+import Meanings
 import Model
 import Platform
 import SecretFiles

@@ -2,6 +2,7 @@ import Bytes
 import Consumers
 import Glibc
 import HostAccess
+import Meanings
 import Model
 import Platform
 import Supervision

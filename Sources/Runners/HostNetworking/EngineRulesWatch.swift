@@ -1,5 +1,6 @@
 import DockerJSON
 import HostAccess
+import Meanings
 import Model
 import Networking
 import Platform

@@ -1,6 +1,7 @@
 import ContainerRunning
 import DockerJSON
 import HTTP
+import Meanings
 import Model
 import Networking
 import Platform

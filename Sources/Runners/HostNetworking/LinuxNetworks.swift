@@ -3,6 +3,7 @@ import ContainerRunning
 import DockerJSON
 import Glibc
 import HostAccess
+import Meanings
 import Model
 import NameService
 import Networking

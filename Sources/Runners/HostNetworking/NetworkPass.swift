@@ -1,6 +1,7 @@
 import ContainerRunning
 import Glibc
 import HostAccess
+import Meanings
 import Model
 import NameService
 import Networking

@@ -1,4 +1,5 @@
 import HostAccess
+import Meanings
 import Model
 import Platform
 import Text

@@ -1,5 +1,6 @@
 import Bytes
 import HostAccess
+import Meanings
 import Model
 import Platform
 import Supervision

@@ -1,6 +1,7 @@
 import Containers
 import Glibc
 import HostAccess
+import Meanings
 import Model
 import Platform
 import SecretFiles

@@ -1,5 +1,6 @@
 import Glibc
 import HostAccess
+import Meanings
 import Model
 
 /// Overwrites files in an in-memory file system.

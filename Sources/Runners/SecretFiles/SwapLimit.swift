@@ -1,5 +1,6 @@
 import Glibc
 import HostAccess
+import Meanings
 import Model
 
 /// The limit on swap space of a process's control groups. Only version 2 has one that holds when the host is short of

@@ -1,6 +1,7 @@
 import Bytes
 import Glibc
 import HostAccess
+import Meanings
 import Model
 import Platform
 

@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import Meanings
 import Model
 
 /// The output of a task: a file that process 1 of its sandbox appends to.

@@ -1,6 +1,7 @@
 import Adversaries
 import Applying
 import Bytes
+import Meanings
 import Model
 import Queries
 import Store

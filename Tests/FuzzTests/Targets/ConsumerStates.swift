@@ -2,6 +2,7 @@ import Bytes
 import Consumers
 import ContainerRunning
 import DockerJSON
+import Meanings
 import Model
 import Text
 import UnnamedVolumes

@@ -1,5 +1,6 @@
 import Bytes
 import DockerAPI
+import Meanings
 import Model
 import Text
 import Wire

@@ -3,6 +3,7 @@ import Applying
 import Bytes
 import ClientAPI
 import Dispatching
+import Meanings
 import Model
 import Planning
 import Queries

@@ -1,5 +1,6 @@
 import Bytes
 import Identity
+import Meanings
 import Model
 import Text
 import WebTokens

@@ -1,6 +1,7 @@
 import Bytes
 import DockerJSON
 import HTTP
+import Meanings
 import Model
 
 extension FuzzTarget {

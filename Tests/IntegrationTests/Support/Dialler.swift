@@ -4,6 +4,7 @@ import Foundation
 import Identity
 import Link
 import Linux
+import Meanings
 import Model
 import Sealing
 import TestSupport

@@ -1,4 +1,5 @@
 import Foundation
+import Meanings
 import Model
 import Text
 import Wire

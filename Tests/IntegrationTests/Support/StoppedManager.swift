@@ -3,6 +3,7 @@ import Cryptography
 import Foundation
 import Linux
 import Managing
+import Meanings
 import Model
 import RaftLog
 import Storage

@@ -1,6 +1,7 @@
 import Compose
 import DockerAPI
 import HTTPServing
+import Meanings
 import Model
 import Planning
 import Raft

@@ -1,6 +1,7 @@
 import Bytes
 import Containers
 import HTTP
+import Meanings
 import Model
 import Platform
 import Text

@@ -1,6 +1,7 @@
 import Containers
 import Glibc
 import HTTP
+import Meanings
 import Model
 import Platform
 import Testing

@@ -1,5 +1,6 @@
 import DockerJSON
 import Glibc
+import Meanings
 import Model
 import Platform
 import Testing

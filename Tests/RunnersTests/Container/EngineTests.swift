@@ -4,6 +4,7 @@ import Foundation
 import Glibc
 import HTTP
 import Linux
+import Meanings
 import Model
 import Platform
 import TestSupport

@@ -1,6 +1,7 @@
 import Client
 import Glibc
 import Linux
+import Meanings
 import Model
 import Platform
 import Wire

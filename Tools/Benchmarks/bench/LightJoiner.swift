@@ -1,6 +1,7 @@
 import Cryptography
 import Identity
 import Link
+import Meanings
 import Membership
 import Model
 import Platform

@@ -3,6 +3,7 @@ import Cryptography
 import Identity
 import Link
 import Logging
+import Meanings
 import Model
 import Platform
 import Sealing

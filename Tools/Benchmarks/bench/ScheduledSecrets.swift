@@ -1,4 +1,5 @@
 import DaemonTools
+import Meanings
 import Model
 import Wire
 

@@ -1,5 +1,6 @@
 import Bytes
 import Link
+import Meanings
 import Model
 import Wire
 

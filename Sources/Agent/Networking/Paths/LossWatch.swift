@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Decides when a path loses so many packets that it is a problem, although it is not broken.

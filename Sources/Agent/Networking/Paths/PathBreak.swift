@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// A leg of a path that fails, with its likely cause.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// The items of a list that has each identity once, such as one mount at each target.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 // MARK: - Lists and mappings that stand for each other

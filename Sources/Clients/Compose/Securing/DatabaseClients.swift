@@ -1,4 +1,5 @@
 import DriverContract
+import Meanings
 import Model
 
 /// The services that log in at one database, by account; and why the others can't get a rotating login.

@@ -1,4 +1,5 @@
 import DriverContract
+import Meanings
 import Model
 
 /// The changes that give the clients of one database account a login which a driver rotates.

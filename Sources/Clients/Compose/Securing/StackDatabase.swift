@@ -1,4 +1,5 @@
 import DriverContract
+import Meanings
 import Model
 
 /// A service of the stack that runs a database's usual image.

@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Where the new text of each variable goes.

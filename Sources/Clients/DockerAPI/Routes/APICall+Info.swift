@@ -1,5 +1,6 @@
 import DockerJSON
 import DockerSpecs
+import Meanings
 import Model
 import Text
 

@@ -1,5 +1,6 @@
 import Compose
 import DockerJSON
+import Meanings
 import Model
 import Text
 import Wire

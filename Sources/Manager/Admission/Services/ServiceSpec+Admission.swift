@@ -1,4 +1,5 @@
 import Applying
+import Meanings
 import Model
 
 // A spec within the size limit can still hold thousands of constraints or mounts, which would keep a leader or a node

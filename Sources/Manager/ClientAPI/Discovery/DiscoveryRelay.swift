@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// A node's end of discovery: passes its tasks' requests to the leader of its session, a page at a time.

@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 
 /// Decides whether a task that has ended gets a successor, and after which delay.

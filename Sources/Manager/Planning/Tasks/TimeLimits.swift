@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// Finds the tasks that take too long to start.

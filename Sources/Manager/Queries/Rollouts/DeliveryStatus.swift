@@ -1,3 +1,4 @@
+import Meanings
 import Model
 
 /// How far a task has come with the versions that it should have, according to its node's reports. From this, a rollout

@@ -1,4 +1,5 @@
 import DriverContract
+import Meanings
 import Model
 import Queries
 import SharedRules

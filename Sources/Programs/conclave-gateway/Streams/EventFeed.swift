@@ -3,6 +3,7 @@ import Client
 import DockerAPI
 import HTTPServing
 import Linux
+import Meanings
 import Model
 import Wire
 

@@ -3,6 +3,7 @@ import Client
 import CommandLine
 import Cryptography
 import DockerJSON
+import Meanings
 import Model
 import Storage
 import Store

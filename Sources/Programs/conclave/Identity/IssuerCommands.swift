@@ -1,6 +1,7 @@
 import CommandLine
 import DockerJSON
 import DriverContract
+import Meanings
 import Model
 import Queries
 import SharedRules

@@ -1,6 +1,7 @@
 import Bytes
 import Client
 import CommandLine
+import Meanings
 import Model
 import Registries
 import SwarmMove

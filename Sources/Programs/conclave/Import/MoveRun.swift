@@ -2,6 +2,7 @@ import Client
 import CommandLine
 import Glibc
 import Linux
+import Meanings
 import Model
 import SwarmMove
 import Text

@@ -2,6 +2,7 @@ import Audit
 import Bytes
 import CommandLine
 import Glibc
+import Meanings
 import Model
 import Store
 import Text

@@ -1,6 +1,7 @@
 import Bytes
 import CommandLine
 import DriverContract
+import Meanings
 import Model
 import Text
 import Wire

@@ -1,5 +1,6 @@
 import DriverContract
 import Glibc
+import Meanings
 import Model
 import SharedRules
 import Store

@@ -2,6 +2,7 @@ import Bytes
 import Client
 import CommandLine
 import DockerJSON
+import Meanings
 import Model
 import Text
 

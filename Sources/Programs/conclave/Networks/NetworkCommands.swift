@@ -1,5 +1,6 @@
 import CommandLine
 import DockerJSON
+import Meanings
 import Model
 import Text
 import Wire

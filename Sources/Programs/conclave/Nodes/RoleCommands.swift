@@ -1,5 +1,6 @@
 import Client
 import CommandLine
+import Meanings
 import Model
 import Wire
 

@@ -1,6 +1,7 @@
 import Client
 import CommandLine
 import DockerJSON
+import Meanings
 import Model
 import Registries
 import SwarmMove

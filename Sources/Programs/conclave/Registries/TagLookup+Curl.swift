@@ -2,6 +2,7 @@ import Client
 import CurlProgram
 import DockerJSON
 import Linux
+import Meanings
 import Model
 import Registries
 

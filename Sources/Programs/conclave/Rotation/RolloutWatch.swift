@@ -1,6 +1,7 @@
 import CommandLine
 import DockerJSON
 import Glibc
+import Meanings
 import Model
 import SharedRules
 import Text

@@ -1,5 +1,6 @@
 import CommandLine
 import DriverContract
+import Meanings
 import Model
 import Queries
 import SharedRules

@@ -1,4 +1,5 @@
 import CommandLine
+import Meanings
 import Model
 
 /// Guards the secrets with which drivers and hooks log in, and those that a stack has generated once: their servers

@@ -2,6 +2,7 @@ import Bytes
 import CommandLine
 import DockerJSON
 import Glibc
+import Meanings
 import Model
 import Text
 import Wire

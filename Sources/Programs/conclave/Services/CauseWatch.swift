@@ -2,6 +2,7 @@ import Causes
 import Client
 import CommandLine
 import Glibc
+import Meanings
 import Model
 import Text
 import Wire

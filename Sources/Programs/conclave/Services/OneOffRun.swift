@@ -5,6 +5,7 @@ import Compose
 import DockerJSON
 import Glibc
 import Linux
+import Meanings
 import Model
 import Text
 import Wire

@@ -1,5 +1,6 @@
 import CommandLine
 import Compose
+import Meanings
 import Model
 
 /// The reaction to a changed secret or config: as fields of one reference, and as options of a whole service.

@@ -1,4 +1,5 @@
 import CommandLine
+import Meanings
 import Model
 
 /// `conclave service create`.

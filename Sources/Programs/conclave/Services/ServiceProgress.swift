@@ -1,5 +1,6 @@
 import Causes
 import DockerJSON
+import Meanings
 import Model
 
 /// A service's progress towards the state that its spec asks for.

@@ -1,5 +1,6 @@
 import CommandLine
 import Compose
+import Meanings
 import Model
 import Text
 import Wire

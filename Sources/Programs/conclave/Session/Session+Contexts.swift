@@ -1,6 +1,7 @@
 import Client
 import CommandLine
 import Linux
+import Meanings
 import Model
 
 // MARK: - Whom a command asks, and as whom

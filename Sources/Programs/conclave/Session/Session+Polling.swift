@@ -2,6 +2,7 @@ import Bytes
 import Client
 import CommandLine
 import Glibc
+import Meanings
 import Model
 
 extension Session {

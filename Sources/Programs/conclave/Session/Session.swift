@@ -1,6 +1,7 @@
 import Client
 import CommandLine
 import Glibc
+import Meanings
 import Model
 import Text
 

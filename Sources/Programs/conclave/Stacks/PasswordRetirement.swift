@@ -2,6 +2,7 @@ import Bytes
 import CommandLine
 import Compose
 import DriverContract
+import Meanings
 import Model
 import Text
 import Wire

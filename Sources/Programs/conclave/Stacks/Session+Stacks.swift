@@ -1,5 +1,6 @@
 import Bytes
 import CommandLine
+import Meanings
 import Model
 import Wire
 

@@ -1,6 +1,7 @@
 import Bytes
 import CommandLine
 import Compose
+import Meanings
 import Model
 import Registries
 import Store

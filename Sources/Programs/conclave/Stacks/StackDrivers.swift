@@ -1,5 +1,6 @@
 import Compose
 import DriverContract
+import Meanings
 import Model
 import Queries
 import Store

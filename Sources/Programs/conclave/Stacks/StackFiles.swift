@@ -1,6 +1,7 @@
 import CommandLine
 import Compose
 import Glibc
+import Meanings
 import Model
 import Text
 

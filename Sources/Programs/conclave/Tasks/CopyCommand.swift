@@ -2,6 +2,7 @@ import Bytes
 import Client
 import CommandLine
 import Linux
+import Meanings
 import Model
 import Platform
 import TaskHelper

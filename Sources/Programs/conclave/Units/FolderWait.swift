@@ -1,6 +1,7 @@
 import Client
 import CommandLine
 import Linux
+import Meanings
 import Model
 import Platform
 import Text

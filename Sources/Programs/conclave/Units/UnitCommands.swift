@@ -2,6 +2,7 @@ import Bytes
 import CommandLine
 import Glibc
 import Linux
+import Meanings
 import Model
 import Platform
 

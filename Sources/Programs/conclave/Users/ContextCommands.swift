@@ -2,6 +2,7 @@ import Client
 import CommandLine
 import Identity
 import Linux
+import Meanings
 import Model
 import Text
 import Wire

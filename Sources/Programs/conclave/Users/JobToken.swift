@@ -2,6 +2,7 @@ import Bytes
 import CurlProgram
 import HTTP
 import Linux
+import Meanings
 import Model
 import Text
 

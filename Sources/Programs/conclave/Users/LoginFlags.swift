@@ -3,6 +3,7 @@ import Client
 import CommandLine
 import Cryptography
 import Identity
+import Meanings
 import Model
 import Queries
 import Store

@@ -1,3 +1,5 @@
+import Model
+
 extension Leftover {
     /// Whether it is a spec, a config or a driver, which an administrator must replace or accept.
     package var needsReview: Bool { kind != "task" && kind != "secret" }

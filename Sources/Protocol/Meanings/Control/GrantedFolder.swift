@@ -1,3 +1,5 @@
+import Model
+
 /// The names that daemon, volume plugin and systemd's units agree on.
 package enum GrantedFolder {
     /// The volume plugin's name at an engine.

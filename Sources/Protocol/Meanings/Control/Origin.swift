@@ -1,4 +1,5 @@
 import Bytes
+import Model
 
 /// The origin of a request, as the kernel or a handshake has established it. Only the host's gateway may name another
 /// user.

@@ -1,3 +1,5 @@
+import Model
+
 extension PageID {
     /// The start of every list.
     package static var first: PageID { PageID(high: 0, low: 1) }

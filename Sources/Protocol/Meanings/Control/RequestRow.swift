@@ -1,3 +1,5 @@
+import Model
+
 /// The properties of one request: a row of the table in `Operation.swift`.
 struct RequestRow {
     enum Effect: Equatable {

@@ -1,4 +1,5 @@
 import Bytes
+import Model
 import Wire
 
 /// A whole message on a stream of a channel, however many frames carry it.

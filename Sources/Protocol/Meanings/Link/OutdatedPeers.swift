@@ -1,3 +1,5 @@
+import Model
+
 // Only the previous release's programs work beside ours. Everything outside apply assumes at least their level, so an older
 // peer is refused where it connects, and is told what to do.
 

@@ -1,3 +1,5 @@
+import Model
+
 /// A task of this node that has an address in a network of the cluster, as its agent knows it.
 package struct NetworkedTask: Equatable, Sendable {
     package enum Stage: Sendable {

@@ -1,3 +1,5 @@
+import Model
+
 extension NodeLock {
     /// What opens the keyring, in words.
     package var openers: [String] {

@@ -1,3 +1,5 @@
+import Model
+
 // A status is put together from what the asked daemon knows and what the leader adds. `warnings` and `careful` repeat its
 // problems as sentences, for Docker's API and the metrics.
 

@@ -1,3 +1,5 @@
+import Model
+
 // Problems that several programs report. Each is written once, so
 // that `status`, the console and the metrics say the same.
 

@@ -1,3 +1,5 @@
+import Model
+
 /// Notices a set-up task that is repeated for ever by mistake.
 ///
 /// Compose runs a service without `restart` once, while Swarm and Conclave start it again whenever it exits. So a task

@@ -1,3 +1,5 @@
+import Model
+
 extension DeliveryStage {
     public var word: String {
         switch self {

@@ -1,4 +1,5 @@
 import Bytes
+import Model
 
 /// An event of a program run inside a task; `ended`, `failed` or `unreachable` comes last, after all output.
 package enum ExecEvent: Hashable, Sendable {

@@ -1,3 +1,5 @@
+import Model
+
 extension Handover {
     /// The label that sets how long a service's connections are held.
     package static let label = "conclave.hold-connections"

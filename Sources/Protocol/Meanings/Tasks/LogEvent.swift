@@ -1,3 +1,5 @@
+import Model
+
 /// The part of a task's output that a reader wants.
 package struct LogQuery: Hashable, Sendable {
     /// Whether to keep reading until the task has ended.

@@ -1,3 +1,5 @@
+import Model
+
 /// The facts that a runner learned while it prepared a task.
 public struct PreparedTask: Equatable, Sendable {
     /// The engine's ID of the container; empty: no container.

@@ -1,3 +1,5 @@
+import Model
+
 /// An event in the life of a task's program, as a runner reports it to the agent; each kind comes at most once, `ended` or `failed` last.
 package enum TaskEvent: Hashable, Sendable {
     /// The task runs; `pid` is the program's own process.

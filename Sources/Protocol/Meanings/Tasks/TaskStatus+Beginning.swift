@@ -1,3 +1,5 @@
+import Model
+
 extension TaskStatus {
     /// Whether the task has failed, and its program is known never to have run. Such a task has written no data.
     ///

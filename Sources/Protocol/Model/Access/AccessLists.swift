@@ -156,12 +156,6 @@ public struct ReaderList: Message {
     }
 }
 
-extension ValueReader {
-    /// The suffixes of a `path` that gives no access yet, but will without a new permit.
-    package static let onceConfined = ", once the stack is confined"
-    package static let onceResumed = ", once the user is resumed"
-}
-
 /// Something that a user could know or change by a removed permit, and that is neither replaced nor accepted.
 /// `Leftover` in `proto/access.proto`.
 @frozen

@@ -90,8 +90,6 @@ public struct StackAllowances: Message {
 }
 
 extension AllowanceKind {
-    package static let all: [AllowanceKind] = names.dropFirst().map { AllowanceKind(rawValue: $0.0) }
-
     /// The name of its flag, such as `host-programs`.
     package var word: String {
         let name = Self.names.first { $0.0 == rawValue }?.1 ?? ""

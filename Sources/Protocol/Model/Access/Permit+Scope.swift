@@ -1,5 +1,3 @@
-import Wire
-
 extension UserRole: Comparable {
     package static let all: [UserRole] = [.view, .operate, .deploy, .admin]
 
@@ -34,21 +32,5 @@ extension Permit {
         role == .admin
             ? "admin"
             : "\(role.word) on \(stack.isEmpty ? "all stacks" : stack)\(logs && role < .deploy ? ", with logs" : "")"
-    }
-}
-
-extension ClusterStatus {
-    /// The permits of the user who has asked; `nil`: an administrator has.
-    package var limitingPermits: [Permit]? {
-        (asker?.permits).flatMap { $0.contains { $0.role == .admin } ? nil : $0 }
-    }
-}
-
-extension ServiceSpec {
-    /// The stack that keeps the registry login of a user's service; an administrator's logins are outside stacks.
-    package func stackOfLogin(for permits: [Permit]?) -> String? {
-        guard let permits else { return nil }
-        return labels[StackLabel.namespace] ?? permits.map(\.stack).first { name.hasPrefix($0 + "_") }
-            ?? String(name.prefix { $0 != "_" })
     }
 }

@@ -57,8 +57,6 @@ public struct SignOn: Message {
 extension SignOn {
     /// How long the key of a sign-in is valid.
     package static let keyHours: UInt64 = 12
-    /// The longest subject that OpenID Connect allows, in bytes.
-    package static let subjectBytes = 255
 
     package var issuer: String { provider?.issuer ?? "" }
 }

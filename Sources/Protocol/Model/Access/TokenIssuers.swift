@@ -19,8 +19,3 @@ extension String {
         return hasPrefix("https://") || isLoopback
     }
 }
-
-extension ClusterID {
-    /// The claim `aud` of a token that is meant for this cluster.
-    package var audience: String { "conclave:\(self)" }
-}

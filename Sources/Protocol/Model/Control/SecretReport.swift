@@ -18,15 +18,6 @@ public struct Milestone: Message {
     }
 }
 
-extension Milestone {
-    /// The stage did not happen, and will not.
-    package static var skipped: Milestone { Milestone { $0.absence = "none" } }
-    package static var pending: Milestone { Milestone { $0.absence = "pending" } }
-    package static var notKnown: Milestone { Milestone { $0.absence = "unknown" } }
-
-    package static func at(_ time: Timestamp) -> Milestone { time == .zero ? notKnown : Milestone { $0.time = time } }
-}
-
 /// What an auditor is told of one secret. `ReportedSecret` in `proto/control.proto`.
 ///
 /// After 1000 names, the last item of a list says how many more there are.

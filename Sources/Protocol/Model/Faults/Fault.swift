@@ -28,12 +28,6 @@ public struct Fault: Message, Hashable, CustomStringConvertible, ExpressibleBySt
         self.output = output
     }
 
-    package init(_ reason: FaultReason, text: String, subject: String = "", advice: String) {
-        self.init(reason, text: text)
-        self.subject = subject
-        self.advice = advice
-    }
-
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.enumeration(1, "reason", &reason)
         try coder.string(2, "text", &text)
@@ -53,8 +47,6 @@ public struct Fault: Message, Hashable, CustomStringConvertible, ExpressibleBySt
 }
 
 extension Fault {
-    package static let outOfMemory = Fault(.outOfMemory, text: "killed: out of memory")
-
     /// The same fault with words before its text, and perhaps with another reason.
     package func prefixed(_ words: String, as reason: FaultReason? = nil) -> Fault {
         var fault = self

@@ -27,15 +27,4 @@ public struct ProgramOutput: Hashable, Sendable, CustomStringConvertible, Expres
         let words = text.utf8.split { $0 <= 0x20 }.map { String(decoding: $0, as: UTF8.self) }
         return ProgramOutput(words.joined(separator: " ").prefix(bytes: bytes))
     }
-
-    /// The output of a driver or hook, whose lines `why: …` and `try: …` were joined by spaces: the cause, and the advice.
-    package var causeAndAdvice: (cause: ProgramOutput, advice: ProgramOutput) {
-        let words = text.split(separator: " ")
-        let end = words.lastIndex(of: "try:") ?? words.endIndex
-        let causes = words[..<end].split(separator: "why:" as Substring).map { $0.joined(separator: " ") }
-        return (
-            ProgramOutput(causes.joined(separator: ": ")),
-            ProgramOutput(words[end...].dropFirst().joined(separator: " "))
-        )
-    }
 }

@@ -4,11 +4,6 @@ package enum StoreLimits {
     package static let nameBytes = 64
     /// Bytes of a service's name: a DNS label.
     package static let serviceNameBytes = 63
-    /// Bytes of a node's name, as for a DNS name: it is stored in the identity file and in each version written via the
-    /// node.
-    package static let nodeNameBytes = 253
-    /// Worker rows: more than the 10,000 sessions that a manager is built for, too few for a token to fill its memory.
-    package static let workers = 16_384
     /// Manager rows: `status` and the answer to each heartbeat list them all.
     package static let managers = 64
     /// Roots that the cluster remembers: they all fit in a handshake message.
@@ -22,8 +17,6 @@ package enum StoreLimits {
     package static let certificateSeconds: ClosedRange<UInt64> = 3600...366 * 86_400
     /// A node's new claims in one event: thousands of events are remembered.
     package static let claimsBytes = 512
-    /// A node's address: a node name and a port.
-    package static let addressBytes = nodeNameBytes + 6
     /// A secret's value before it is sealed: less than this.
     package static let secretBytes = 512_000
     /// A secret's envelope: the padded value and the sealing overhead.
@@ -42,13 +35,10 @@ package enum StoreLimits {
     /// A driver's options and handle, which each version keeps; and the versions at which rotations stop, so that all of
     /// them fit in one record.
     package static let optionBytes = 4096
-    package static let handleBytes = 512
     package static let rotatedVersions = 128
     /// The seeds of one secret, and the members of its set: each is a file of every run.
     package static let seeds = 16
     package static let members = 32
-    /// The values of one set together: their envelopes must fit in one entry.
-    package static let setBytes = 1_000_000
     /// Ended rollouts that are remembered, and the tasks that each names as failed or as unreachable.
     package static let endedRollouts = 256
     package static let rolloutFailures = 16
@@ -66,12 +56,6 @@ package enum StoreLimits {
     /// All specs and tasks, as `Footprint` counts them. A separate bound, so that no service can block a secret's
     /// update.
     package static let footprintBytes: UInt64 = 1 << 30
-    /// A service's constraints and spread preferences, and the bytes of each: the leader checks all against every node.
-    package static let constraints = 64
-    package static let preferences = 8
-    package static let placementBytes = 1024
-    /// Mounts, and networks, of a task: each is work for its node's kernel or engine.
-    package static let attachments = 256
     /// Published ports of a service: each is a socket on every node.
     package static let ports = 4096
     /// Networks: every node with a task in one is sent all of them.
@@ -89,18 +73,8 @@ package enum StoreLimits {
     package static let filledBytes = 16_384
     /// The results of all of one task's texts, intermediate results included: the task must still fit in a message.
     package static let filledTogetherBytes = 1 << 19
-    /// A node's description: all of it is kept in the log and in every manager's memory.
-    package static let descriptionBytes = 16_384
-    /// The names of a node's volumes, which are a part of its description.
-    package static let volumeListBytes = 8192
-    /// The names in `WatchedPlaces`; a node's answer must fit into its description.
-    package static let watchedPlacesBytes = 8192
     /// The slots of one service whose places are watched, if each has its own.
     package static let watchedSlots: UInt64 = 32
-    /// The part of that list that may go to places which have no home, and are watched only for shares and other writers.
-    package static let sharedPlacesBytes = 2048
-    /// The unnamed volumes that specs mount by their names; every node is sent them all.
-    package static let namedVolumes = 512
     /// The kept volumes and the shares that a service remembers, and the bytes of each: they are a part of its row.
     package static let keptVolumes = 64
     package static let keptVolumeBytes = 2048
@@ -115,8 +89,6 @@ package enum StoreLimits {
     package static let volumeHomes = 65_536
     /// The secrets, volumes and paths that stacks are remembered to have had. The stack with the most loses its oldest.
     package static let pastUses = 65_536
-    /// The token of a CI job or a person; real ones have one or two kilobytes.
-    package static let tokenBytes = 16 << 10
     /// The slots of a new service whose volumes a command looks for.
     package static let shownSlots: UInt64 = 64
     /// Accepted problems, which are a part of the cluster's row.
@@ -132,8 +104,6 @@ package enum StoreLimits {
     package static let allowedStacks = 4096
     /// The unfinished deployments of one user.
     package static let userDeployments = 4
-    /// The problems of one code in a status, which must fit into one message.
-    package static let problemsPerCode = 32
 
     /// A service's spec: two specs and a status must fit in one record, and one filled-in spec in a message.
     package static let specBytes = 1 << 20

@@ -3,25 +3,11 @@
 // compared by their IDs, and by their names only where they have no ID.
 
 extension ProblemObject {
-    package static let cluster = ProblemObject("cluster", "", id: "")
-
     package init(_ kind: String, _ name: String, id: String) {
         self.init()
         self.kind = kind
         self.name = name
         self.id = id
-    }
-
-    package static func node(_ name: String, _ id: NodeID) -> Self {
-        Self("node", name, id: id == .none ? "" : id.description)
-    }
-
-    package init(_ service: Service) {
-        self.init(service.kind.rawValue, service.workload.name, id: service.id.description)
-    }
-
-    package init(_ object: some Versioned) {
-        self.init(object.source.kind, object.name, id: object.source.idText)
     }
 
     /// `service web`, or `cluster`.

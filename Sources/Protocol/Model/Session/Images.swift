@@ -81,11 +81,3 @@ public struct UnreachedImage: Message {
         try coder.unknown(&unknown)
     }
 }
-
-extension ImageQuestion {
-    package static let mostCandidates = 256
-}
-
-extension ImageAnswer {
-    package static let mostDoubted = 64
-}

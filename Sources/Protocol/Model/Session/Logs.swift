@@ -141,14 +141,6 @@ public struct LogLine: Message {
     }
 }
 
-extension LogLine {
-    /// A longer line is split into pieces of this size, as in Docker.
-    package static let longestBytes = 16 * 1024
-
-    /// 0 for standard output, and 1 for standard error.
-    package var stream: Int { error ? 1 : 0 }
-}
-
 /// A version of a secret that a node has found in its task's log. Level 13. `LoggedValue` in `proto/session.proto`.
 @frozen
 public struct LoggedValue: Message {

@@ -22,11 +22,6 @@ public struct CheckPaths: Message {
     }
 }
 
-extension CheckPaths {
-    /// The most nodes that are checked together, and that one node probes in one turn.
-    package static let mostPeers = 64
-}
-
 /// One path that a node has tried. `TriedPath` in `proto/session.proto`.
 @frozen
 public struct TriedPath: Message {

@@ -39,13 +39,6 @@ public struct Withdrawal: Message {
     }
 }
 
-extension Withdrawal {
-    package init(_ task: TaskID, _ stage: WithdrawalStage) {
-        taskID = task
-        self.stage = stage
-    }
-}
-
 /// The image of a task's successor, which the node fetches while the task runs. `NextImage` in `proto/session.proto`.
 @frozen
 public struct NextImage: Message {

@@ -2,6 +2,7 @@ import Bytes
 import Containers
 import DockerJSON
 import HTTP
+import Meanings
 import Model
 import Text
 

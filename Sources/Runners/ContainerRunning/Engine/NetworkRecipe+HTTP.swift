@@ -3,6 +3,7 @@ import Containers
 import Cryptography
 import DockerJSON
 import HTTP
+import Meanings
 import Model
 import Networking
 import Text

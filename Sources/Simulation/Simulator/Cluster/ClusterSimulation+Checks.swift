@@ -1,6 +1,7 @@
 import Adversaries
 import Dispatching
 import Managing
+import Meanings
 import Model
 import Node
 import NodeAgent

@@ -1,6 +1,7 @@
 import Adversaries
 import Bytes
 import Managing
+import Meanings
 import Model
 import Node
 import NodeAgent

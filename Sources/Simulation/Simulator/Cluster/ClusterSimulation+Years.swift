@@ -1,5 +1,6 @@
 import Cryptography
 import Identity
+import Meanings
 import Model
 import Node
 import NodeAgent

@@ -1,5 +1,6 @@
 import Bytes
 import Client
+import Meanings
 import Model
 import Wire
 

@@ -1,5 +1,6 @@
 import Logging
 import Managing
+import Meanings
 import Model
 import Node
 import NodeAgent

@@ -1,4 +1,5 @@
 import Containers
+import Meanings
 import Model
 
 /// Compares the events and effects of one `ContainerLifecycle` with what really happens to its container.

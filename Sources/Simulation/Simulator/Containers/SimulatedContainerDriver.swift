@@ -1,4 +1,5 @@
 import Containers
+import Meanings
 import Model
 
 /// Runs the real `ContainerLifecycle` of one task for one life of a daemon, in place of the agent and `ContainerTask`.

@@ -1,6 +1,7 @@
 import Bytes
 import Client
 import Cryptography
+import Meanings
 import Model
 import Node
 import Raft

@@ -1,5 +1,6 @@
 import Bytes
 import Managing
+import Meanings
 import Model
 import Node
 import Store

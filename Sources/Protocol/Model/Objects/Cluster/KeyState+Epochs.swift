@@ -1,14 +1,5 @@
 import Bytes
 
-extension KeyEpoch {
-    package init(_ kind: KeyKind, epoch: UInt32, commitment: Bytes) {
-        self.init()
-        self.kind = kind
-        self.epoch = epoch
-        self.commitment = commitment
-    }
-}
-
 extension KeyState {
     package var stagedKeys: [KeyEpoch] { keys.filter { $0.epoch == stagedEpoch } }
 
@@ -51,18 +42,5 @@ extension Cluster {
         }
         for index in 0..<8 { sum[index] ^= UInt8(truncatingIfNeeded: (lock?.revision.rawValue ?? 0) >> (8 * index)) }
         keyringCommitment = Bytes(sum)
-    }
-}
-
-extension KeyKind {
-    package var word: String {
-        switch self {
-        case .payload: "payload"
-        case .link: "link"
-        case .root: "root"
-        case .unlock: "unlock"
-        case .log: "log"
-        default: "unknown"
-        }
     }
 }

@@ -3,7 +3,7 @@ import Bytes
 /// An IPv4 or IPv6 address, as bytes.
 package struct IPAddress: Equatable, Sendable {
     /// 4 or 16.
-    let bytes: [UInt8]
+    package let bytes: [UInt8]
 
     package init?(_ text: some StringProtocol) {
         let found = text.utf8.contains(0x3a) ? Self.version6(text) : Self.version4(text)
@@ -20,15 +20,6 @@ package struct IPAddress: Equatable, Sendable {
         } else {
             self.init(endpoint)
         }
-    }
-
-    /// Without leading zeros, and without `::`.
-    package var text: String {
-        guard bytes.count == 16 else { return bytes.map { String($0) }.joined(separator: ".") }
-        let groups = stride(from: 0, to: 16, by: 2).map { (offset: Int) -> Int in
-            Int(bytes[offset]) << 8 | Int(bytes[offset + 1])
-        }
-        return groups.map { String($0, radix: 16) }.joined(separator: ":")
     }
 
     /// Apply has always accepted any number of leading zeros here, and such entries must replay.

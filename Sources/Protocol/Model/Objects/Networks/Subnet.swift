@@ -15,12 +15,6 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
     /// Reads an address with or without a port.
     package init?(endpoint: String) { self.init(endpoint.prefix { $0 != ":" }) }
 
-    /// An address without the leading zeros that a spec may have: Docker 29 refuses them, and the C library reads them
-    /// as octal. Any other text stays as it is.
-    package static func normalised(_ text: some StringProtocol) -> String {
-        DottedQuad.address(of: text.utf8, digits: .max).map(DottedQuad.text) ?? String(text)
-    }
-
     package var description: String { DottedQuad.text(of: rawValue) }
 
     package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
@@ -71,9 +65,6 @@ extension Subnet {
     /// The prefixes that a network of the cluster may have.
     package static let networkPrefixes: ClosedRange<UInt32> = 8...28
 
-    /// The same on every node; it also answers for names.
-    package var gateway: IPv4Address { IPv4Address(base.rawValue &+ 1) }
-
     /// The end of the subnet, from which each node's engine gives addresses to containers that are not tasks.
     package var guests: Subnet { Subnet(last, prefix: min(max(prefix + 4, 24), 30)) }
 
@@ -81,9 +72,4 @@ extension Subnet {
     package var assignable: Range<UInt32> {
         Self.networkPrefixes.contains(prefix) ? base.rawValue + 2..<guests.base.rawValue : 0..<0
     }
-}
-
-extension DNSConfig {
-    /// The servers as they are written for any other program.
-    package var normalisedServers: [String] { servers.map { IPv4Address.normalised($0) } }
 }

@@ -11,7 +11,6 @@ extension Node {
 }
 
 extension TaskStatus {
-
     /// Whether the program had started, and its host's shutdown or crash ended it. Its exit code then means nothing.
     package var endedWithHost: Bool {
         state == .shutdown && (reason == .hostShutDown || reason == .hostRestarted)
@@ -23,7 +22,4 @@ extension StoredTask {
     package var isLostWithHost: Bool {
         status?.endedWithHost == true && (spec?.restart ?? RestartPolicy()).condition == .none
     }
-
-    /// Whether the task was orphaned once, and counts again since its node returned.
-    package var isTakenBack: Bool { state == .assigned && status?.reason == .takenBack }
 }

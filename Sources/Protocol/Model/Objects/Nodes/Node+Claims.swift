@@ -5,13 +5,6 @@ extension Node {
     ///
     /// A node that could change them by itself could choose its tasks, and so obtain their secrets.
     package var facts: NodeDescription { accepted ?? description ?? NodeDescription() }
-
-    /// The claims in the node's latest description that contradict its row, as `KEY=VALUE` with constraint keys.
-    package var unacceptedClaims: [String] {
-        var known = facts
-        known.hostname = name
-        return description?.claims(against: known) ?? []
-    }
 }
 
 extension NodeDescription {

@@ -27,7 +27,6 @@ extension Fault {
 }
 
 extension Rollout {
-
     /// The names of the first secrets and configs, for people.
     public var name: String {
         steps.prefix(3).map(\.name).joined(separator: ",") + (steps.count > 3 ? ",…" : "")
@@ -94,17 +93,5 @@ extension RolloutPosition {
         (left.serviceID, left.slot, left.nodeID, left.volume) < (
             right.serviceID, right.slot, right.nodeID, right.volume
         )
-    }
-}
-
-extension Rollout {
-    /// Whether a task failed to return to the completed version.
-    package var hasFailedBack: Bool { troubles.contains { $0.fault?.reason == .rollbackFailed } }
-
-    /// Describes the outcome of a rollout that was rolled back.
-    package var failureText: String {
-        guard spec?.rollback == true else { return "\(name) was rolled back" }
-        let kept = steps.prefix(3).map { steps.count == 1 ? "v\($0.from)" : "\($0.name) v\($0.from)" }
-        return "the rollback of \(name) failed; \(kept.joined(separator: ", ")) stay\(steps.count == 1 ? "s" : "")"
     }
 }

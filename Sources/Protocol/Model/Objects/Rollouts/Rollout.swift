@@ -247,9 +247,6 @@ public struct TaskTrouble: Message {
         try coder.message(4, "fault", &_recordedFault)
         try coder.unknown(&unknown)
     }
-
-    /// Such as `web.1 on w1`; only the task if it has no node.
-    package var taskAndNode: String { node.isEmpty ? task : "\(task) on \(node)" }
 }
 
 /// The walk of new versions through the tasks that follow their secrets and configs. `Rollout` in `proto/model.proto`.

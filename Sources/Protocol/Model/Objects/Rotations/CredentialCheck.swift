@@ -68,16 +68,3 @@ public struct CredentialCheck: Message {
         try coder.unknown(&unknown)
     }
 }
-
-extension CheckOutcome {
-    package var word: String {
-        switch self {
-        case .unspecified: "works"
-        case .refused: "refused"
-        case .gone: "gone"
-        case .seedRefused: "seed refused"
-        case .away: "server away"
-        default: "not checked"
-        }
-    }
-}

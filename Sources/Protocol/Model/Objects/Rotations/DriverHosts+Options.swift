@@ -4,9 +4,6 @@ extension StringMap {
     /// The options of a driver or a hook that name servers.
     private static let hostKeys = ["host", "address", "try-hosts", "try_hosts"]
 
-    /// The options that say which server is meant.
-    package var hostText: [String?] { ["host", "port", "address"].map { self[$0] } }
-
     /// The servers that the options name, as they were written.
     package var hostValues: [String] {
         // Only a driver that logs in with an identity token sends that to a second server.
@@ -37,13 +34,5 @@ extension Secret {
         guard !boundServices.isEmpty else { return [] }
         let names = options.hostNames
         return boundServices.filter { names.contains($0.host) }
-    }
-
-    /// The command that lets the secret's programs reach their stopped server again. It names no other stack, which the
-    /// reader may not see.
-    package var serverStartAdvice: String {
-        let own = meta?.stack ?? ""
-        let isOwn = !own.isEmpty && boundServices.allSatisfy { $0.stack == own }
-        return isOwn ? "conclave stack start \(own)" : "start the stack of its server, which conclave stack ls shows"
     }
 }

@@ -28,7 +28,6 @@ extension Secret {
 
     /// When the next rotation is due, which may have passed; `nil`: none is planned.
     package var nextRotation: Timestamp? { nextRotation(renewingFrom: .zero) }
-    package var lastRotation: Timestamp? { rotation?.last.unlessZero }
 
     /// When the leader may begin the next run: `nextRotation`, unless a user asks or a failure has left a pause.
     package var nextRotationRun: Timestamp? {
@@ -36,12 +35,6 @@ extension Secret {
         guard rotation.asked == .zero else { return .zero }
         let earliest = max(rotation.failures > 0 ? rotation.retry : .zero, rotation.restsUntil)
         return nextRotation(renewingFrom: rotation.retry).map { max($0, earliest) }
-    }
-
-    package func isRotationOverdue(at time: Timestamp) -> Bool {
-        guard let rotation, !rotation.isServerStopped, let due = nextRotation, due <= time else { return false }
-        let late = max(due, rotation.serverStarted).adding(milliseconds: RotationStatus.graceMilliseconds)
-        return min(late, self[version: completed]?.expires.unlessZero ?? late) <= time
     }
 
     /// Whether the cluster is about to replace the completed version, so that its expiry needs no warning.

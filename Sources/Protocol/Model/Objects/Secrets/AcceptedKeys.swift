@@ -53,7 +53,7 @@ package struct Edition: Hashable, Sendable {
     private let coming: UInt64
     private let former: UInt64
 
-    fileprivate init(_ version: UInt64, _ accepted: AcceptedKeys?) {
+    package init(_ version: UInt64, _ accepted: AcceptedKeys?) {
         self.version = version
         coming = accepted?.coming ?? 0
         former = accepted?.former ?? 0
@@ -63,24 +63,10 @@ package struct Edition: Hashable, Sendable {
 extension SourceVersion {
     package var edition: Edition { Edition(version, accepted) }
 
-    /// The version that a signing key's name has with a suffix.
-    package func keyVersion(at suffix: KeySuffix) -> UInt64 {
-        let other =
-            switch suffix {
-            case .next: accepted?.coming ?? 0
-            case .previous: accepted?.former ?? 0
-            }
-        return other == 0 ? version : other
-    }
-
     /// Only the source and its edition, for a task that keeps them for life.
     package var frozen: SourceVersion {
         var frozen = SourceVersion(source, version)
         frozen.accepted = accepted
         return frozen
     }
-}
-
-extension HeldVersion {
-    package var edition: Edition { Edition(version, accepted) }
 }

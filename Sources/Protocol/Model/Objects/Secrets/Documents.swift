@@ -7,15 +7,6 @@ extension FileTarget {
     package static let everyKey = "*"
 
     package var isDocument: Bool { variable == Self.everyKey }
-
-    /// Whether a user may write this where a variable's name goes.
-    package static func isVariableOrDocument(_ word: String) -> Bool { word == everyKey || isVariableName(word) }
-
-    /// Whether a document's key may become a variable. Whoever writes to a store must not choose which programs and
-    /// libraries a task loads.
-    package static func isVariableKey(_ key: String) -> Bool {
-        isVariableName(key) && key != "PATH" && !key.utf8.starts(with: "LD_".utf8)
-    }
 }
 
 extension ProgramSpec {
@@ -24,10 +15,4 @@ extension ProgramSpec {
         secrets.first { $0.target?.isDocument == true }.map(SourceReference.init)
             ?? configs.first { $0.target?.isDocument == true }.map(SourceReference.init)
     }
-
-    /// The variables that the spec names itself, which win over a document's.
-    package var ownVariables: Set<String> { Set(environment.map(\.variableName) + hiddenVariables) }
-
-    /// Whether the helper has any variable to set.
-    package var hasHiddenVariables: Bool { !hiddenVariables.isEmpty || document != nil }
 }

@@ -64,8 +64,3 @@ extension SecretSpec {
         rotation = kept
     }
 }
-
-extension PutSecret {
-    /// Whether the request leaves the value to a driver.
-    package var awaitsDriver: Bool { spec?.driver != nil && value == nil && change?.recipe.isEmpty != false }
-}

@@ -70,10 +70,6 @@ extension [SourceReference] {
     }
 }
 
-extension SourceVersion {
-    package var isTemplate: Bool { templates.contains(version) }
-}
-
 /// Finds the reference that a template means by a name.
 ///
 /// As in Swarm that is its target, here with or without its usual folder; else its variable, or its source's name.

@@ -28,8 +28,6 @@ package struct ValueEnvelope: Message {
     package var certificateWarning = Timestamp.zero
     package var unknown = UnknownFields()
 
-    package static let suite1: UInt32 = 1
-
     package init() {}
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)

@@ -15,14 +15,6 @@ extension FileTarget {
     /// The path, or `$NAME`; no two targets of a task have the same.
     package var label: String { isVariable ? "$\(variable)" : name }
 
-    /// The targets that a user means: a path beside a variable asks for both.
-    package var separated: [FileTarget] {
-        guard isVariable, !name.isEmpty else { return [self] }
-        var file = self
-        file.variable = ""
-        return [file, FileTarget(variable: variable)]
-    }
-
     /// Where the target's file is, for a source whose usual tree is `own`.
     package func locations(in own: FileTree) -> [FileLocation] {
         guard isVariable else { return FileLocation.all(of: name, in: own) }
@@ -42,12 +34,6 @@ extension ProgramSpec {
     package var hiddenVariables: [String] {
         (secrets.compactMap(\.target) + configs.compactMap(\.target)).filter { $0.isVariable && !$0.isDocument }
             .map(\.variable) + variableTemplates.map(\.name)
-    }
-
-    /// The variables that an engine or a sandbox is given, as `NAME=value`.
-    package var plainEnvironment: [String] {
-        let hidden = Set(hiddenVariables)
-        return hidden.isEmpty ? environment : environment.filter { !hidden.contains($0.variableName) }
     }
 }
 
@@ -69,11 +55,6 @@ extension Reaction {
 }
 
 extension TaskSpec? {
-    /// The level that a node must have to run the task. An older node than the previous release gets no session.
-    ///
-    /// A part of a spec that the previous release would ignore returns its level here. Today there is none.
-    package var nodeLevel: UInt32 { FeatureLevel.previous }
-
     /// Whether the task has variables from secrets or configs, or a reaction that verifies and restarts.
     var hasHiddenVariablesOrVerifiedRestart: Bool {
         guard let program = self?.program else { return false }
@@ -91,34 +72,4 @@ extension TaskSpec? {
 extension SourceVersion {
     /// The versions whose content the task's node needs; 0 stands for none.
     package var needed: [UInt64] { [version, previous, next] + (accepted?.versions ?? []) }
-
-    /// The version that the task's line of the ledger is about.
-    package var offered: SourceVersion {
-        guard next != 0 else { return self }
-        var offered = self
-        offered.version = next
-        offered.next = 0
-        if accepted != nil { offered.accepted = AcceptedKeys(former: version) }
-        return offered
-    }
-}
-
-extension ProgramSpec {
-    /// The variables that the spec spells out, by name.
-    package var variables: [String: String] {
-        Dictionary(environment.map { ($0.variableName, $0.variableValue) }) { _, last in last }
-    }
-
-    /// The secret whose value is the whole of a variable.
-    package func secret(inVariable name: String) -> SecretReference? {
-        let text = variables[name]
-        return secrets.first { $0.target?.variable == name || text == "{{secret \"\($0.target?.name ?? "")\"}}" }
-    }
-}
-
-extension String {
-    /// The value in `NAME=value`.
-    package var variableValue: String {
-        String(decoding: utf8.dropFirst(variableName.utf8.count + 1), as: UTF8.self)
-    }
 }

@@ -216,8 +216,3 @@ public struct Service: Message {
         try coder.unknown(&unknown)
     }
 }
-
-extension Service {
-    /// The image of the service's tasks, pinned to its digest once that is known; `nil`: they are host programs.
-    public var image: String? { spec?.task?.container.map { ImageName.pinned($0.image, imageDigest) } }
-}

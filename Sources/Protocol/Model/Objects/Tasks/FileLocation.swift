@@ -14,8 +14,6 @@ package struct FileLocation: Equatable, Sendable {
     /// The absolute path at which the file is mounted into a container; `nil`: the tree's folder shows it.
     package var mountPoint: String?
 
-    /// The maximum number of path components in one target. Wiping descends recursively, so the depth is bounded.
-    package static let maxParts = 32
     /// The folder of each tree that holds the files with a mount point.
     package static let mountedFolder = ".root"
 
@@ -35,17 +33,5 @@ package struct FileLocation: Equatable, Sendable {
         }
         if let shown = locations(below: "").first { return [shown] }
         return [FileLocation(tree: own, path: mountedFolder + target, mountPoint: target)] + locations(below: "/var")
-    }
-}
-
-extension ConfigReference {
-    /// The reference as a person means it for a container: a relative target starts at `/`, as in Swarm.
-    ///
-    /// Clients apply this to what they read. In a stored spec a relative target is below `/run/configs`.
-    package var inContainer: ConfigReference {
-        guard let name = target?.name, !name.isEmpty, !name.hasPrefix("/") else { return self }
-        var reference = self
-        reference.target?.name = "/" + name
-        return reference
     }
 }

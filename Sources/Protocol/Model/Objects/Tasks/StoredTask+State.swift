@@ -16,10 +16,6 @@ extension StoredTask {
     @inlinable package var isAlive: Bool { !hasEnded && !(nodeID == .none && desired > .running) }
     /// The task's name, such as `web.1`; for a global service, `web.` and the node's ID.
     public var name: String { kind == .grant ? folderName : "\(serviceName).\(position)" }
-    /// Whether a failure of one of the two tasks says something about the other.
-    package func sharesSpec(with other: StoredTask) -> Bool {
-        serviceRevision == other.serviceRevision || spec == other.spec
-    }
     /// The part of the name behind the dot: the slot, or the node of a global service's task.
     package var position: String { slot > 0 ? "\(slot)" : boundNode.description }
 
@@ -36,9 +32,4 @@ extension StoredTask {
         guard !hasEnded, let observed, observed.state >= state else { return status ?? TaskStatus() }
         return observed
     }
-}
-
-extension TaskStatus {
-    /// Whether the task's program runs, even if it has not passed its health check yet.
-    package var hasProgram: Bool { state == .running || state == .starting && health != nil }
 }

@@ -206,9 +206,6 @@ public struct StoredTask: Message {
 }
 
 extension StoredTask {
-    /// The image that the task's node fetches; `nil`: the task is a host program.
-    public var image: String? { spec?.container.map { ImageName.pinned($0.image, imageDigest) } }
-
     /// The time that the task has between the stop signal and the kill.
     package var graceMilliseconds: UInt64 { (spec?.program ?? ProgramSpec()).graceMilliseconds }
 }

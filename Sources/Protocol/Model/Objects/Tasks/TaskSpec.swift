@@ -171,9 +171,6 @@ public struct TaskSpec: Message {
 }
 
 extension TaskSpec {
-    /// The kind of runner that the spec needs, as `NodeDescription.runners` names it.
-    public var runner: String { grant != nil ? GrantSpec.runner : container == nil ? "process" : "container" }
-
     /// All secrets that a task is given: its secret files, then the credentials for its image's registry.
     public var secrets: [SecretReference] {
         (program?.secrets ?? []) + (container?.registry.map { [$0] } ?? [])

@@ -14,10 +14,6 @@ extension Service {
     /// Also true while it is scaled to zero.
     package var hasOneReplica: Bool { spec?.replicated.map { $0.replicas <= 1 } ?? false }
 
-    /// Whether its tasks stay with their volumes and folders. The planner does not wait for level 14 to apply that to an
-    /// older service, since nothing warns of a move any more.
-    package var waitsForData: Bool { spec?.labels[VolumePolicy.label] != VolumePolicy.move.rawValue }
-
     /// The policy as apply sees it. `nil`: the service is older than the policy for this kind of place, and its owner has
     /// not chosen one; that ends at level 14.
     package func volumePolicy(for place: String) -> VolumePolicy? {

@@ -1,0 +1,5 @@
+import Model
+
+extension ValueEnvelope {
+    package static let suite1: UInt32 = 1
+}
