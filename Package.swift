@@ -316,18 +316,32 @@ let targets: [Target] = [
     module(
         "Tests/MembershipSupport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Meanings", "Membership",
         "Model", "Sealing", "Store", "TestSupport", "Wire"),
+    module("Tests/StoreSupport", "Applying", "Bytes", "Model", "Queries", "Store", "TestSupport", "Wire"),
+    module(
+        "Tests/PlanningSupport", "Admission", "Applying", "Bytes", "Dispatching", "DriverContract", "Meanings", "Model",
+        "Planning", "Queries", "Reporting", "Rotating", "SharedRules", "Store", "Wire"),
+    module(
+        "Tests/RequestSupport", "Bytes", "ClientAPI", "Meanings", "Model", "Reporting", "Schedules", "Store",
+        "TestSupport", "Wire"),
     program("Tests/conformance-testee", "Conformance", "Wire", "Bytes"),
     // With the compiler's default settings, as in a user's package.
     .executableTarget(name: "client-example", dependencies: ["Client", "Model"], path: "Tests/client-example"),
 
+    tests(
+        "Admission", "Admission", "Applying", "Bytes", "Meanings", "Model", "Queries", "Reporting", "SharedRules",
+        "Store", "StoreSupport", "TestSupport", "Wire"),
+    tests(
+        "Applying", "Admission", "Applying", "Bytes", "ClientAPI", "Meanings", "Model", "PlanningSupport", "Queries",
+        "Reporting", "RequestSupport", "Schedules", "SharedRules", "Store", "StoreSupport", "TestSupport", "Text",
+        "Wire"),
     tests("Audit", "Audit", "Bytes", "Logging", "Model", "Store", "TestSupport", "Wire"),
     tests("Bytes", "Bytes"),
     tests("Causes", "Causes", "Model", "Wire"),
     tests("Certificates", "Bytes", "Certificates", "TestSupport"),
     tests(
         "ClientAPI", "Admission", "Applying", "Bytes", "ClientAPI", "DriverContract", "ManagerState", "Meanings",
-        "Model", "Planning", "Queries", "Reporting", "Rotating", "Schedules", "SharedRules", "Store", "TestSupport",
-        "Text", "Wire"),
+        "Model", "Queries", "Reporting", "RequestSupport", "Rotating", "SharedRules", "Store", "TestSupport", "Text",
+        "Wire"),
     tests("CommandLine", "CommandLine"),
     tests("Compose", "Bytes", "Compose", "Meanings", "Model", "TestSupport", "Text", "Wire", "WireTools"),
     tests("Compression", "Bytes", "Compression"),
@@ -338,6 +352,7 @@ let targets: [Target] = [
     tests("DockerJSON", "Bytes", "DockerJSON", "Meanings", "Model", "Text", "Wire"),
     tests("DockerAPI", "Bytes", "DockerAPI", "Meanings", "Model", "Text", "Wire"),
     tests("DockerSpecs", "Bytes", "DockerSpecs", "Meanings", "Model", "TestSupport", "Text", "Wire"),
+    tests("DriverContract", "DriverContract"),
     tests("Expectations", "Expectations"),
     tests("StoreAPIs", "StoreAPIs", "Text"),
     tests("SwarmMove", "Compose", "Model", "SwarmMove", "Text", "Wire"),
@@ -375,6 +390,7 @@ let targets: [Target] = [
     tests(
         "Membership", "Admission", "Bytes", "Cryptography", "Identity", "KeyManagement", "Meanings", "Membership",
         "MembershipSupport", "Model", "Queries", "Raft", "Sealing", "Store", "TestSupport", "Wire"),
+    tests("Meanings", "Bytes", "Meanings", "Model", "RequestSupport", "Wire"),
     tests("Metrics", "Metrics", "Model", "Wire"),
     tests("Model", "Bytes", "Meanings", "Model", "TestSupport", "TestTraits", "Wire", "WireTools"),
     tests("Mutants", "Mutants", "TestSupport"),
@@ -390,9 +406,12 @@ let targets: [Target] = [
         "TestSupport", "TestTraits", "Transport", "Wire"),
     tests("Noise", "Bytes", "Cryptography", "Noise", "TestSupport"),
     tests(
-        "Planning", "Admission", "Applying", "Bytes", "Dispatching", "DriverContract", "Meanings", "Model", "Planning",
-        "Queries", "Reporting", "Rotating", "SharedRules", "Store", "TestSupport", "Text", "Wire"),
+        "Planning", "Applying", "Bytes", "Meanings", "Model", "Planning", "PlanningSupport", "Queries", "Reporting",
+        "SharedRules", "Store", "TestSupport", "Wire"),
     tests("Provisioning", "Compose", "HostChecks", "Provisioning"),
+    tests(
+        "Queries", "Bytes", "Meanings", "Model", "PlanningSupport", "Queries", "Rotating", "Store", "StoreSupport",
+        "Wire"),
     tests("RaftLog", "Bytes", "Cryptography", "Model", "RaftLog", "SimulatedDisks", "TestSupport", "Wire"),
     tests("Raft", "Bytes", "Model", "Raft", "TestSupport", "Wire"),
     tests(
@@ -408,6 +427,13 @@ let targets: [Target] = [
         "Runners", "Bytes", "ContainerRunning", "Containers", "Cryptography", "DockerJSON", "HTTP", "HostAccess",
         "HostNetworking", "Linux", "Meanings", "Model", "Networking", "Platform", "ProcessRunning", "SecretFiles",
         "Supervision", "TaskHelper", "TestSupport", "TestTraits", "Text", "UnnamedVolumes", "Wire"),
+    tests(
+        "Reporting", "Admission", "Applying", "Bytes", "ClientAPI", "DriverContract", "Meanings", "Model", "Planning",
+        "PlanningSupport", "Queries", "Reporting", "RequestSupport", "Rotating", "SharedRules", "Store", "StoreSupport",
+        "TestSupport", "Text", "Wire"),
+    tests(
+        "Rotating", "Admission", "Applying", "Bytes", "DriverContract", "Meanings", "Model", "Planning",
+        "PlanningSupport", "Queries", "Reporting", "Rotating", "SharedRules", "Store", "Wire"),
     tests("Schedules", "Bytes", "Schedules", "TestSupport", "Text"),
     tests("Sealing", "Bytes", "Cryptography", "Model", "Sealing", "Wire"),
     tests(
@@ -416,8 +442,10 @@ let targets: [Target] = [
         "Storage", "Applying", "Bytes", "Cryptography", "Model", "Queries", "Raft", "RaftLog", "Sealing",
         "SimulatedDisks", "Storage", "Store", "TestSupport", "Wire"),
     tests(
-        "Store", "Admission", "Applying", "Bytes", "Meanings", "Model", "Queries", "Reporting", "Schedules",
-        "SharedRules", "Store", "TestSupport", "Text", "Wire"),
+        "Store", "Applying", "Bytes", "Meanings", "Model", "Reporting", "Store", "StoreSupport", "TestSupport", "Wire"),
+    tests(
+        "SharedRules", "Bytes", "ClientAPI", "Meanings", "Model", "Queries", "Reporting", "RequestSupport",
+        "SharedRules", "Store", "StoreSupport", "TestSupport", "Wire"),
     tests("Text", "Bytes", "Text"),
     tests(
         "Transport", "Bytes", "Cryptography", "Identity", "KeyManagement", "Link", "Linux", "Logging", "Meanings",

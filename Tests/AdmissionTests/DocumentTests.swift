@@ -11,6 +11,7 @@ import Wire
 @testable import Queries
 @testable import SharedRules
 @testable import Store
+@testable import StoreSupport
 
 private func open(_ envelope: Bytes, _: SecretID) -> SecretBox? { SecretBox(SecretBytes(copying: envelope)) }
 

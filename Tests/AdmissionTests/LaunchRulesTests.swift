@@ -4,6 +4,7 @@ import Wire
 
 @testable import Admission
 @testable import Store
+@testable import StoreSupport
 
 private func text(_ bytes: Int) -> String { String(repeating: "x", count: bytes) }
 

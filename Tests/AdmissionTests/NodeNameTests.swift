@@ -6,6 +6,8 @@ import Store
 import Testing
 import Wire
 
+@testable import StoreSupport
+
 @Suite struct NodeNameTests {
     private func node(_ number: Int, _ name: String, _ role: Role = .worker) -> Node {
         var node = Node()

@@ -6,6 +6,7 @@ import Wire
 
 @testable import Admission
 @testable import Store
+@testable import StoreSupport
 
 extension StoreFixture {
     fileprivate func variable(_ name: String = "PW", version: UInt64 = 0) -> SecretReference {

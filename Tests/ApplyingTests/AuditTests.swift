@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Store
+@testable import StoreSupport
 
 struct AuditTests {
     private func records(_ store: ReplicatedStore) throws -> [AuditRecord] {

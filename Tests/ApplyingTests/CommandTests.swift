@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct CommandTests {
     @Test(arguments: [

@@ -8,6 +8,7 @@ import Wire
 @testable import Applying
 @testable import Reporting
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct ConfigEndTests {
     /// Only the reader of level 6 knows this label. The certificate ends on 2051-08-19.

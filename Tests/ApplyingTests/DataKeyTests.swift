@@ -5,6 +5,8 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
+
 /// What the cluster does by itself never changes a data key.
 @Suite struct DataKeyTests {
     /// `s0` is a data key with its driver's first value, and two tasks have it.

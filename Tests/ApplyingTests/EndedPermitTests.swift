@@ -4,6 +4,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import RequestSupport
+
 /// Access that ends without a removal of its own.
 @Suite struct EndedPermitTests {
     @Test(arguments: [true, false])

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Store
+@testable import StoreSupport
 
 /// A service is accepted only if there is room for all its tasks (S11).
 struct FootprintTests {

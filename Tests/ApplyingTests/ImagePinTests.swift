@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct ImagePinTests {
     private static let first = "sha256:" + String(repeating: "1", count: 64)

@@ -11,6 +11,7 @@ import Wire
 @testable import Reporting
 @testable import SharedRules
 @testable import Store
+@testable import StoreSupport
 
 /// A host that knows one zone.
 private struct OneZone: ZoneDatabase {

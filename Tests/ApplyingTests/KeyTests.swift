@@ -9,6 +9,7 @@ import Wire
 @testable import Queries
 @testable import SharedRules
 @testable import Store
+@testable import StoreSupport
 
 private func key(_ byte: UInt8) -> Bytes { Bytes([UInt8](repeating: byte, count: 32)) }
 

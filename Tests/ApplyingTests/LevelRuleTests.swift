@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Store
+@testable import StoreSupport
 
 /// Rules that depend on the feature level, and that a leader's own checks usually keep from the log. `Tools/freeze` records
 /// these entries with those of the other tests, which pins each rule for `ReplayTests`.

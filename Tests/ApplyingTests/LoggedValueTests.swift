@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import RequestSupport
+
 /// What the cluster makes of a node's finding, and of the output that earlier releases have stored.
 @Suite struct LoggedValueTests {
     @Test func `a value in a log is a problem until its version is out of use`() throws {

@@ -9,6 +9,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// How a key comes to a user.
 @Suite struct LoginTests {

@@ -9,6 +9,7 @@ import Wire
 @testable import Queries
 @testable import Reporting
 @testable import Store
+@testable import StoreSupport
 
 extension StoreFixture {
     fileprivate mutating func describeNode(_ edit: (inout NodeNetwork) -> Void = { _ in }) {

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Store
+@testable import StoreSupport
 
 /// SwarmKit's cases of `controlapi/secret_test.go` and `config_test.go` that are not in `CommandTests`.
 @Suite struct ObjectTests {

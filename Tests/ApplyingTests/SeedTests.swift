@@ -8,6 +8,7 @@ import Wire
 @testable import Queries
 @testable import Reporting
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct SeedTests {
     /// `db` has a driver, the seed `admin` and the member `user`, and no value yet.

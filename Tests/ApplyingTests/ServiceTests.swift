@@ -5,6 +5,7 @@ import Wire
 
 @testable import Queries
 @testable import Store
+@testable import StoreSupport
 
 /// The rules for services and the handling of their specs: SwarmKit's cases from `controlapi/service_test.go`, and
 /// more.

@@ -9,6 +9,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// How a person gets a key by single sign-on, and that such a person gets none in any other way.
 @Suite struct SignOnRuleTests {

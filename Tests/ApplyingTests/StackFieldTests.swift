@@ -6,6 +6,7 @@ import Wire
 
 @testable import SharedRules
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct StackFieldTests {
     private static let own: StringMap = [StackLabel.namespace: "shop"]

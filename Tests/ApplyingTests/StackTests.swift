@@ -5,6 +5,7 @@ import Wire
 
 @testable import Queries
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct StackTests {
     private static let deployment = DeploymentID(high: 6, low: 1)

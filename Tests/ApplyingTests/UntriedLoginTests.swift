@@ -8,6 +8,7 @@ import Wire
 @testable import Reporting
 @testable import SharedRules
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct UntriedLoginTests {
     private let id = SecretID(high: 9, low: 9)

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Store
+@testable import StoreSupport
 
 extension StoreFixture {
     fileprivate init(_ change: (inout Bootstrap) -> Void) {

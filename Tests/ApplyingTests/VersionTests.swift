@@ -7,6 +7,7 @@ import Wire
 @testable import Queries
 @testable import Reporting
 @testable import Store
+@testable import StoreSupport
 
 extension StoreFixture {
     /// A store with the secret `db`, which a task on the first node follows if `isUsed`.

@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 @testable import Store
 
 /// Requests that change something, at the leader.

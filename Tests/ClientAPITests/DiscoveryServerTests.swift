@@ -10,6 +10,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// The nodes 2 and 3 each run a task with a gateway, and node 4 one without. Channels and tasks have their nodes' numbers.
 @Suite final class DiscoveryServerTests {

@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// One manager's watchers, each on a channel of its own, with a timer that keeps only the earliest moment.
 private final class WatcherBench {

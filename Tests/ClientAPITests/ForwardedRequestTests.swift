@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// The requests that a follower sends on to its leader, `m2`.
 @Suite struct ForwardedRequestTests {

@@ -14,6 +14,7 @@ import Text
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// Who gets which identity token, and how the key that signs them is replaced.
 @Suite struct IdentityTokenTests {

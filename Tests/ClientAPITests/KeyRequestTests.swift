@@ -7,6 +7,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 extension Operation {
     fileprivate static var unlockKey: Operation { .getUnlockKey(GetUnlockKey()) }

@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// A driver that gives the tracker random answers, in random order, while leaders change and channels close.
 private final class RandomDriver {

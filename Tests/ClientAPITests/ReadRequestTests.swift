@@ -9,6 +9,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// Requests that change nothing: when they are answered, and in how many pages.
 @Suite struct ReadRequestTests {

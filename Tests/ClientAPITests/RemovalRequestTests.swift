@@ -7,6 +7,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// Requests that take a manager out of the cluster: its own request to leave, and its removal by force.
 @Suite struct RemovalRequestTests {

@@ -7,6 +7,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// How requests enter the tracker, and how the tracker ends.
 @Suite struct RequestTrackerTests {

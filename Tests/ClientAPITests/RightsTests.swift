@@ -9,6 +9,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// What each role may do and see.
 @Suite struct RightsTests {

@@ -4,6 +4,8 @@ import Model
 import Testing
 import Wire
 
+@testable import RequestSupport
+
 /// The expected operations are written out, so that a new row can't gain a property unnoticed.
 @Suite struct RequestTableTests {
     /// The names of the operations whose empty request has a property; `unknown` stands for one of a later version.

@@ -66,6 +66,11 @@ extension World {
         return run(.publishStack(publish))
     }
 
+    @discardableResult
+    mutating func steer(_ action: StackAction, stack: String = "shop") -> Outcome {
+        run(.steerStack(SteerStack { ($0.stack, $0.action) = (stack, action) }))
+    }
+
     func service(_ name: String) -> Service { store.allServices.first { $0.name == "shop_\(name)" } ?? Service() }
 
     func running(_ name: String) -> [StoredTask] { running.filter { $0.serviceID == service(name).id } }

@@ -4,6 +4,7 @@ import Store
 import Testing
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Test func `a node gets no more tasks than its agent can hold, and its loss is planned in batches`() {
     var world = World(nodes: 1)

@@ -3,6 +3,8 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
+
 @Suite struct DrainTests {
     /// A site whose tasks run and never stop, so that their drain times can be read.
     private func site(

@@ -7,6 +7,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// The services of earlier levels become like new ones, and none of their tasks is replaced for that.
 struct EarlierServiceTests {

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 @testable import Store
 
 /// A failed update leaves its service running (M5, M11), and a good one spreads it again.

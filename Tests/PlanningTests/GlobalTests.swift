@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct GlobalTests {
     private func nodes(_ world: World) -> [NodeID] { world.running.map(\.nodeID).sorted() }

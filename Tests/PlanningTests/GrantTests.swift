@@ -7,6 +7,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 private let secretID = SecretID(high: 9, low: 1)
 

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct HandoverTests {
     var world = World(nodes: 2)

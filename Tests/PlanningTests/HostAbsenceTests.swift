@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 extension World {
     fileprivate init(nodes: UInt64, running spec: ServiceSpec, level: UInt32 = FeatureLevel.own) {

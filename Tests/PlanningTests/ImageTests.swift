@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 @testable import Store
 
 @Suite struct ImageTests {

@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A job under seeded random events: lost, drained and removed nodes, failing programs, scaling, forced runs, new
 /// leaders, outages, and the plans of deposed leaders.

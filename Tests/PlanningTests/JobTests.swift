@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct JobTests {
     @Test(arguments: [RestartCondition.unspecified, .any, .onFailure, .none])

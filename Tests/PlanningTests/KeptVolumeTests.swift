@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A kept volume stays with its slot, and whatever a task leaves behind is a problem (M7).
 struct KeptVolumeTests {

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct NodeTests {
     @Test func `a lost node's tasks are placed elsewhere in the same planning round`() {

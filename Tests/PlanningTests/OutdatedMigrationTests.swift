@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// Migrations whose secrets or configs change between two deploys.
 struct OutdatedMigrationTests {

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// Further changes to a service whose update has paused.
 struct PausedUpdateTests {

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// The application of `shop` shares the local network `proxy` with a neighbour that is called `db` too.
 struct PinnedNameTests {

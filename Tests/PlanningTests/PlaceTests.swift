@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A writable bind mount is data like a volume, and a folder of the right name is not yet the data (M1, M5).
 struct PlaceTests {

@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct PlannerTests {
     @Test(arguments: Effort.seeds(1...5 as ClosedRange<UInt64>))

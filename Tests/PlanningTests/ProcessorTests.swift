@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A node that lacks an image's platform passes the task on.
 struct ProcessorTests {

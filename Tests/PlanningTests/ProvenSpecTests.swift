@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A rollback returns to what has worked last (M4).
 struct ProvenSpecTests {

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// Behaviours of SwarmKit's `task_reaper_test.go`.
 @Suite struct ReaperTests {

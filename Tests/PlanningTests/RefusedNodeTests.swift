@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A worker that is refused for its old release counts as down, but its tasks with data get no successors (M12).
 struct RefusedNodeTests {

@@ -5,6 +5,7 @@ import Wire
 
 @testable import Applying
 @testable import Planning
+@testable import PlanningSupport
 @testable import Store
 
 /// A task is replaced in its service's update order, whatever ends it (M2, M3).

@@ -4,6 +4,7 @@ import Store
 import Testing
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct RestartTests {
     private let now = Timestamp(seconds: 1000)

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct RolloutTests {
     @Test func `tasks without a reaction get a version with the entry that makes it`() {

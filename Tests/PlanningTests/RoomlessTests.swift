@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// Changes to a service that has more replicas than its two nodes take.
 struct RoomlessTests {

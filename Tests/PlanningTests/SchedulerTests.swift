@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct SchedulerTests {
     private func count(_ world: World, _ node: UInt64) -> Int {

@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A failure of a node is no verdict on a value or a spec.
 struct SickNodeTests {

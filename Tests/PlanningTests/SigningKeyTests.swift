@@ -9,6 +9,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 private let keyID = SecretID(high: 9, low: 1)
 private let hour: UInt64 = 3_600_000

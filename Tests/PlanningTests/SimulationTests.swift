@@ -7,6 +7,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A service under seeded random events: nodes that come and go, drains, labels, good and bad updates, scaling,
 /// rollbacks, removal, new leaders, clock changes, and partitions during which programs keep running.

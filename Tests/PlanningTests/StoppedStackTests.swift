@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// `stack stop`, `start` and `restart`.
 struct StoppedStackTests {
@@ -262,11 +263,6 @@ struct StoppedStackTests {
 }
 
 extension World {
-    @discardableResult
-    mutating func steer(_ action: StackAction, stack: String = "shop") -> Outcome {
-        run(.steerStack(SteerStack { ($0.stack, $0.action) = (stack, action) }))
-    }
-
     fileprivate mutating func skip(hours: UInt64) {
         settle(30)
         setClock(now.adding(milliseconds: hours * 3_600_000))

@@ -4,6 +4,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 @Suite struct TimeLimitTests {
     /// The time limits' verdict on a task that entered `state` at second 100; the leader took over at `begun`.

@@ -6,6 +6,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A service's first task tries a change before the others get it.
 struct TrialTests {

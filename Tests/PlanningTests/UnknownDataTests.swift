@@ -6,6 +6,7 @@ import Wire
 
 @testable import Applying
 @testable import Planning
+@testable import PlanningSupport
 @testable import Queries
 @testable import Store
 

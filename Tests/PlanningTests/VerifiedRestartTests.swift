@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 extension World {
     /// The running tasks that were asked to verify a version report `stage`.

@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// A task stays with its data (M1).
 struct VolumeTests {

@@ -5,6 +5,8 @@ import Model
 import Planning
 import Store
 
+@testable import PlanningSupport
+
 extension World {
     /// What `--dry-run` would show for a command.
     func preview(_ command: Command) throws -> ChangePreview {

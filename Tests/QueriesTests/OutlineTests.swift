@@ -4,6 +4,8 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
+
 /// What a node is asked to prove of a successor.
 struct OutlineTests {
     private static func port(_ number: UInt32, isHostMode: Bool = true) -> PortConfig {

@@ -4,6 +4,7 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
 @testable import Rotating
 
 /// Credentials that stay because a task has opened them last.

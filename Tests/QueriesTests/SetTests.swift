@@ -5,6 +5,7 @@ import Wire
 
 @testable import Queries
 @testable import Store
+@testable import StoreSupport
 
 @Test func `a set from before sets were recorded is known by its rollout`() throws {
     var fixture = StoreFixture()

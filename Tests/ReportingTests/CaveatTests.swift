@@ -7,6 +7,7 @@ import Wire
 @testable import Applying
 @testable import Reporting
 @testable import Store
+@testable import StoreSupport
 
 @Test(arguments: [
     (false, "nginx", true), (true, "nginx", false), (false, Reaction.certificateCheck, false),

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 @testable import Reporting
 
 /// When a service that keeps exiting with 0 is a problem.

@@ -8,6 +8,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import RequestSupport
+
 /// What is left when a user or an allowance is taken away.
 @Suite struct LeaverTests {
     private let team: Team

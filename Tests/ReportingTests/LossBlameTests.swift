@@ -4,6 +4,7 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
 @testable import Reporting
 
 /// Which node is blamed for lost packets, from the nodes' reports to the messages.

@@ -7,6 +7,7 @@ import Testing
 import Text
 import Wire
 
+@testable import PlanningSupport
 @testable import Reporting
 
 /// When a person is told of problems, and in which words.

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 
 /// The problems that the planner's tasks leave in the store.
 struct ProblemTests {

@@ -7,6 +7,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import RequestSupport
+
 /// Who can read a value.
 @Suite struct ReadersTests {
     private let team: Team

@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// What `secret report` says, to whom, and when it can't know.
 @Suite struct SecretReportTests {

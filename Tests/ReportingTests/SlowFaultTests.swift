@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import Planning
+@testable import PlanningSupport
 @testable import Reporting
 @testable import Rotating
 

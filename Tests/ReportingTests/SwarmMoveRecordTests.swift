@@ -5,6 +5,7 @@ import Wire
 
 @testable import Reporting
 @testable import Store
+@testable import StoreSupport
 
 struct SwarmMoveRecordTests {
     private var fixture = StoreFixture()

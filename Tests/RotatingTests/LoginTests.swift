@@ -10,6 +10,7 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
 @testable import Rotating
 
 /// Drivers whose servers are services, and credentials that are tried again.

@@ -4,6 +4,7 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
 @testable import Rotating
 
 /// What the leader does for the drivers that read an outside store.

@@ -5,6 +5,7 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
 @testable import Rotating
 
 @Suite struct RotationTests {

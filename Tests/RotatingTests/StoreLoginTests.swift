@@ -9,6 +9,7 @@ import Store
 import Testing
 import Wire
 
+@testable import PlanningSupport
 @testable import Rotating
 
 /// The secrets that share a login to an outside store, under refusals and rate limits.

@@ -6,6 +6,8 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import RequestSupport
+
 /// What a deployer may put into a spec.
 @Suite struct AccessFieldTests {
     /// Every field that a user without `admin` can send: those before the bar are free, and `Rights` and `StackBounds` look

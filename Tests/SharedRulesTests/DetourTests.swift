@@ -9,6 +9,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// An allowance reaches no further than it says, and the advice is the least that works.
 @Suite struct DetourTests {

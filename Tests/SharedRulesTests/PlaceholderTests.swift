@@ -4,6 +4,7 @@ import Wire
 
 @testable import SharedRules
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct PlaceholderTests {
     private func spec(

@@ -7,6 +7,7 @@ import Wire
 @testable import Queries
 @testable import SharedRules
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct TemplateTests {
     /// The secrets `db` and `other`, and `url`, a template that names `db`.

@@ -6,6 +6,7 @@ import Wire
 
 @testable import Applying
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct StateTests {
     static func filled(_ count: Int = 300) -> StoreFixture {

@@ -5,6 +5,7 @@ import Testing
 import Wire
 
 @testable import Store
+@testable import StoreSupport
 
 @Suite struct StoredKindTests {
     /// A store with rows of every kind of level 6, a staged piece, a remembered request and an audit trail.

@@ -81,7 +81,8 @@ SCENARIOS = {
     "years": "--episodes 3",
 }
 # Their stories reach rules that no scenario does.
-UNIT_TESTS = ["Store", "Planning", "ClientAPI", "Dispatching", "KeyManagement", "Membership"]
+UNIT_TESTS = ["Store", "SharedRules", "Applying", "Queries", "Admission", "Reporting", "Planning", "Rotating"]
+UNIT_TESTS += ["ClientAPI", "Dispatching", "KeyManagement", "Membership"]
 
 
 @dataclass(frozen=True)
@@ -224,8 +225,9 @@ def prepare(commit: str, checkout: Path) -> None:
     if (checkout / "Sources/Manager/Applying").exists():
         modules += ' "Applying",'
     manifest.write_text(manifest.read_text().replace(f'"{SIMULATOR}",', f'"{SIMULATOR}", {modules}'))
-    targets = ["simulate", "conclaved", *(f"{name}Tests" for name in UNIT_TESTS)]
-    subprocess.run([checkout / "Tools/build", "debug", *targets], check=True)
+    # Earlier commits keep these tests in fewer folders.
+    tests = [f"{name}Tests" for name in UNIT_TESTS if (checkout / f"Tests/{name}Tests").exists()]
+    subprocess.run([checkout / "Tools/build", "debug", "simulate", "conclaved", *tests], check=True)
 
 
 def record(checkout: Path, folder: Path) -> None:

@@ -1,4 +1,4 @@
-/// One Swift file of a test target or of `TestSupport`.
+/// One Swift file of a test target or of a support module that it imports.
 package struct SourceFile {
     let functions: [Function]
 

@@ -8,9 +8,16 @@ import Foundation
 @main
 struct Main {
     static func main() throws {
-        let support = try files(under: "Tests/TestSupport")
-        let targets = try FileManager.default.contentsOfDirectory(atPath: "Tests").filter { $0.hasSuffix("Tests") }
-            .sorted().map { TestTarget(try files(under: "Tests/\($0)"), support: support) }
+        let folders = try FileManager.default.contentsOfDirectory(atPath: "Tests").sorted()
+        let supports = try folders.filter { $0.hasSuffix("Support") }.map {
+            (name: $0, files: try texts(under: "Tests/\($0)").map(SourceFile.init))
+        }
+        let targets = try folders.filter { $0.hasSuffix("Tests") }.map { folder in
+            let tests = try texts(under: "Tests/\(folder)")
+            let imported = supports.filter { support in tests.contains { $0.text.contains("import \(support.name)\n") }
+            }
+            return TestTarget(tests.map(SourceFile.init), support: imported.flatMap(\.files))
+        }
         let sources = try texts(under: "Sources")
         let levels = LevelUse(declarations: try String(contentsOfFile: LevelUse.factsPath, encoding: .utf8))
         let findings =
@@ -25,10 +32,6 @@ struct Main {
             "expectations: each of \(testCount) tests has one, no statement assigns several things, "
                 + "and only apply knows earlier levels"
         )
-    }
-
-    private static func files(under folder: String) throws -> [SourceFile] {
-        try texts(under: folder).map(SourceFile.init)
     }
 
     /// The Swift files below a folder, by path.
