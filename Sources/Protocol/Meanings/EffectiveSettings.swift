@@ -1,5 +1,8 @@
 import Model
 
+// The value in force for each field that a spec may leave out. Unless noted, the defaults are Docker Swarm's. Those that
+// apply reads are in `Defaults.swift`.
+
 extension ClusterSpec {
     /// How long a worker may act without hearing from the leader.
     package var effectiveLease: Duration { .milliseconds(leaseMilliseconds.orDefault(5000)) }

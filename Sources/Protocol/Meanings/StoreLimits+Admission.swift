@@ -1,5 +1,7 @@
 import Model
 
+// The limits that apply does not read.
+
 extension StoreLimits {
     /// Bytes of a node's name, as for a DNS name: it is stored in the identity file and in each version written via the
     /// node.

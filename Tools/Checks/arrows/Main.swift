@@ -1,6 +1,7 @@
 import Foundation
 
-/// Checks that imports and the dependencies in `Package.swift` follow the arrows of `Sources/README.md`.
+/// Checks that imports and the dependencies in `Package.swift` follow the arrows of `Sources/README.md`, and that its stars
+/// mark exactly the modules that apply can reach.
 ///
 /// Run anywhere inside the package. Prints each wrong arrow with its file and line, and exits with 1 if there is one.
 @main

@@ -9,6 +9,8 @@ struct Page {
         var folder: String
         var arrows: [String]
         var line: Int
+        /// The row has a star, which says that apply can reach the module.
+        var isReplayed: Bool
 
         var isSimulation: Bool { folder.hasPrefix("Sources/Simulation/") }
     }
@@ -20,8 +22,8 @@ struct Page {
 
     /// Reads the first fenced block whose first line is `Sources/`.
     ///
-    /// Below a group's `  Group/`, a row is `    Name/  what it is  → A, B`, where `–` is no arrow at all; the row of
-    /// the C modules has no arrows and is not one of these.
+    /// Below a group's `  Group/`, a row is `    Name/  what it is  → A, B`, where `–` is no arrow at all. A star
+    /// may stand in its indentation. The row of the C modules has no arrows and is not one of these.
     init(_ text: String, _ report: inout Report) {
         var isInside = false
         var group: Substring = ""
@@ -29,11 +31,12 @@ struct Page {
             if line == "Sources/" { isInside = true }
             if isInside, line.hasPrefix("```") { break }
             if let heading = line.prefixMatch(of: #/\x20{2}(\w+)\//#) { group = heading.1 }
-            guard isInside, let row = line.wholeMatch(of: #/\x20{4}([\w-]+)/.* → (.+)/#) else { continue }
+            guard isInside, let row = line.wholeMatch(of: #/\x20{2}[\x20*]\x20([\w-]+)/.* → (.+)/#) else { continue }
             let arrows = row.2 == "–" ? [] : row.2.split(separator: ", ").map(String.init)
             add(
-                Row(name: String(row.1), folder: "Sources/\(group)/\(row.1)", arrows: arrows, line: offset + 1), &report
-            )
+                Row(
+                    name: String(row.1), folder: "Sources/\(group)/\(row.1)", arrows: arrows, line: offset + 1,
+                    isReplayed: line.hasPrefix("  *")), &report)
         }
         if rows.isEmpty { report.wrong(Self.path, 1, "there is no fenced tree that begins with Sources/") }
         for row in rows {
@@ -45,6 +48,17 @@ struct Page {
             for other in rows where reached.contains(other.name) && other.isSimulation && !row.isSimulation {
                 report.wrong(Self.path, row.line, "\(row.name) reaches \(other.name), which is only for tests")
             }
+        }
+        checkStars(&report)
+    }
+
+    /// Whatever apply can import must give the same results for ever, so a new arrow must not widen that unnoticed.
+    private func checkStars(_ report: inout Report) {
+        let replayed = closure(of: "Applying").union(["Applying"])
+        for row in rows where row.isReplayed != replayed.contains(row.name) {
+            let mismatch =
+                row.isReplayed ? "has a star, but apply can't reach it" : "has no star, but apply can reach it"
+            report.wrong(Self.path, row.line, "\(row.name) \(mismatch)")
         }
     }
 

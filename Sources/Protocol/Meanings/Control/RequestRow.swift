@@ -1,6 +1,6 @@
 import Model
 
-/// The properties of one request: a row of the table in `Operation.swift`.
+/// The properties of one request: a row of the table in `Operation+Rows.swift`.
 struct RequestRow {
     enum Effect: Equatable {
         /// Can be repeated at no risk.

@@ -2,7 +2,7 @@ import Wire
 
 /// The operation that a request asks for.
 ///
-/// A new case compiles only once it has a row in the table below and a case in `RequestPlanner.plan`.
+/// A new case compiles only once it has a row in `Operation+Rows.swift` and a case in `RequestPlanner.plan`.
 public indirect enum Operation: OneOf {
     case getStatus(GetStatus)
     case initCluster(InitCluster)

@@ -1,6 +1,6 @@
 /// The kind of a frame's body: the number that stands for a message on the wire. `proto/README.md` §3.1.
 ///
-/// A new case compiles only once it has a row in the table below and a handler in `FrameRouter`.
+/// A new case compiles only once it has a row in `FrameType+Rows.swift` and a handler in `FrameRouter`.
 @frozen
 public enum FrameType: UInt16, CaseIterable, Sendable {
     /// Any number that this version does not know.
