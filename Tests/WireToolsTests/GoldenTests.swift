@@ -27,7 +27,8 @@ struct GoldenTests {
         }
         let files = [
             "proto/session.proto", "proto/link.proto", "Sources/Protocol/Model/Session/Session.swift",
-            "Sources/Protocol/Model/Link/FrameType.swift", "Tests/WireToolsTests/GoldenTests.swift",
+            "Sources/Protocol/Model/Link/FrameType.swift", "Sources/Protocol/Meanings/Link/FrameType+Rows.swift",
+            "Tests/WireToolsTests/GoldenTests.swift",
         ]
         let texts = try files.map { try String(contentsOf: Repository.root.appending(path: $0), encoding: .utf8) }
         #expect(blocks.count == files.count)
