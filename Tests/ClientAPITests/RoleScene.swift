@@ -1,14 +1,15 @@
 import Bytes
 import DriverContract
 import Model
-import Rotating
 import Reporting
+import Rotating
 import Store
 import TestSupport
 import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// A cluster with a certificate authority, a token issuer, and one secret of a given role that has had two values.
 struct RoleScene {

@@ -1,4 +1,5 @@
 import DriverContract
+import Meanings
 import Model
 import Queries
 import Reporting
@@ -8,6 +9,7 @@ import Testing
 import Wire
 
 @testable import ClientAPI
+@testable import RequestSupport
 
 /// Tries every action on a secret of every role, through the leader's checks and apply.
 @Suite struct SecretRoleTests {

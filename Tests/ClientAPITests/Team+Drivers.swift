@@ -6,6 +6,8 @@ import Store
 import TestSupport
 import Wire
 
+@testable import RequestSupport
+
 extension Team {
     var dueRuns: [DriverOrHookRun] {
         var pacer = DriverAndHookPacer()
