@@ -10,6 +10,6 @@ extension PreviewChange {
         return all.compactMap { $0 }
     }
 
-    fileprivate var level: UInt32? { operations.map(\.level).max() }
-    fileprivate var object: Permission.Object { operations.first?.row.permission.object ?? .cluster }
+    var level: UInt32? { operations.map(\.level).max() }
+    var object: Permission.Object { operations.first?.row.permission.object ?? .cluster }
 }
