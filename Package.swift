@@ -113,13 +113,12 @@ let targets: [Target] = [
 
     module("Sources/Base/Bytes"),
     module("Sources/Base/Text", "Bytes"),
-    module("Sources/Base/Masking", "Bytes", "Text"),
     module("Sources/Base/Schedules", "Text"),
     module("Sources/Base/WebTokens", "Bytes", "Text"),
     module("Sources/Base/StoreAPIs", "Text"),
     module("Sources/Base/Logging", "Text"),
     module("Sources/Base/Compression", "Bytes", "CLZ4", "CZlib"),
-    module("Sources/Base/CommandLine", "Text"),
+    module("Sources/Base/CommandLine", "Bytes", "Text"),
     module("Sources/Base/HTTP", "Bytes"),
     module("Sources/Base/Cryptography", "Bytes", "CSodium"),
     module("Sources/Base/Certificates", "Bytes", "Cryptography", "Text"),
@@ -129,6 +128,7 @@ let targets: [Target] = [
     module("Sources/Protocol/DriverContract", "DomainNames"),
     module("Sources/Protocol/Model", "Bytes", "Wire"),
     module("Sources/Protocol/Meanings", "Bytes", "Model", "Wire"),
+    module("Sources/Protocol/Masking", "Bytes", "Model", "Text"),
     module("Sources/Protocol/Noise", "Bytes", "Cryptography"),
     module("Sources/Protocol/Identity", "Bytes", "Cryptography", "Meanings", "Model", "Wire"),
     module("Sources/Protocol/Sealing", "Bytes", "Cryptography", "Meanings", "Model", "Noise", "Wire"),
@@ -159,8 +159,8 @@ let targets: [Target] = [
         "Sources/Manager/Planning", "Bytes", "Meanings", "Model", "Queries", "Schedules", "SharedRules", "Store", "Wire"
     ),
     module(
-        "Sources/Manager/Rotating", "Bytes", "DriverContract", "Meanings", "Model", "Queries", "SharedRules", "Store",
-        "Text", "Wire"),
+        "Sources/Manager/Rotating", "Bytes", "DriverContract", "Masking", "Meanings", "Model", "Queries", "SharedRules",
+        "Store", "Text", "Wire"),
     module("Sources/Manager/Dispatching", "Bytes", "Meanings", "Model", "Queries", "SharedRules", "Store", "Wire"),
     module(
         "Sources/Manager/ClientAPI", "Admission", "Applying", "Bytes", "ManagerState", "Meanings", "Model", "Queries",
@@ -181,7 +181,7 @@ let targets: [Target] = [
         "Membership", "Model", "Planning", "Platform", "Queries", "Raft", "RaftLog", "Relaying", "Reporting",
         "Rotating", "Schedules", "Sealing", "SharedRules", "Storage", "Store", "Text", "Transport", "Wire"),
 
-    module("Sources/Agent/Worker", "Bytes", "Meanings", "Model", "Text", "Wire"),
+    module("Sources/Agent/Worker", "Bytes", "Masking", "Meanings", "Model", "Text", "Wire"),
     module(
         "Sources/Agent/NodeAgent", "Bytes", "Certificates", "DockerJSON", "DomainNames", "Masking", "Meanings", "Model",
         "Platform", "Wire", "Worker"),
@@ -217,8 +217,8 @@ let targets: [Target] = [
         "Sources/Runners/HostNetworking", "Bytes", "ContainerRunning", "Cryptography", "DockerJSON", "HTTP",
         "HostAccess", "Meanings", "Model", "NameService", "Networking", "Platform", "Supervision", "Text", "Wire"),
     module(
-        "Sources/Runners/HookRunning", "Bytes", "DockerJSON", "DriverContract", "HostAccess", "HostNetworking", "Model",
-        "Platform", "TaskHelper", "Wire"),
+        "Sources/Runners/HookRunning", "Bytes", "DockerJSON", "DriverContract", "HostAccess", "HostNetworking",
+        "Masking", "Model", "Platform", "TaskHelper", "Wire"),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Meanings", "Model", "Wire"),
     module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Meanings", "Model", "Platform", "Wire"),
@@ -420,7 +420,7 @@ let targets: [Target] = [
         "conclave", "conclave-driver", "conclave-gateway", "conclave-net", "conclave-volumes", "conclave-web",
         "conclaved"),
     tests("WebTokens", "Bytes", "Text", "WebTokens"),
-    tests("Masking", "Bytes", "Masking", "TestSupport"),
+    tests("Masking", "Bytes", "Masking", "Model", "TestSupport"),
     tests("Relaying", "Bytes", "Meanings", "Model", "Relaying", "Store", "TestSupport", "Wire"),
     tests("Replay", "Applying", "Bytes", "Linux", "Model", "Node", "Store", "TestSupport", "TestTraits", "Wire"),
     tests(
@@ -453,7 +453,7 @@ let targets: [Target] = [
     tests("VolumePlugin", "Model", "Text", "VolumePlugin"),
     tests("Wire", "Bytes", "Conformance", "TestSupport", "Wire", "conformance-testee"),
     tests("WireTools", "Meanings", "wire", "Bytes", "Model", "TestSupport", "TestTraits", "Wire", "WireTools"),
-    tests("Worker", "Bytes", "Meanings", "Model", "TestSupport", "Wire", "Worker"),
+    tests("Worker", "Bytes", "Masking", "Meanings", "Model", "TestSupport", "Wire", "Worker"),
     tests("conclave-web", "Meanings", "Metrics", "Model", "Text", "Wire", "conclave-web"),
     tests(
         "conclave", "Bytes", "Client", "CommandLine", "Compose", "CurlProgram", "DockerJSON", "HTTP", "Linux",
