@@ -126,7 +126,7 @@ let targets: [Target] = [
     module("Sources/Protocol/Wire", "Bytes"),
     module("Sources/Protocol/DomainNames"),
     module("Sources/Protocol/DriverContract", "DomainNames"),
-    module("Sources/Protocol/Model", "Bytes", "Wire"),
+    module("Sources/Protocol/Model", "Bytes", "DriverContract", "Wire"),
     module("Sources/Protocol/Meanings", "Bytes", "Model", "Wire"),
     module("Sources/Protocol/Masking", "Bytes", "Model", "Text"),
     module("Sources/Protocol/Noise", "Bytes", "Cryptography"),

@@ -136,7 +136,7 @@ extension APICall {
         if let secret = shown.secret, let reason = secret.reasonToKeep,
             deploy?.stack == secret.spec?.labels[StackLabel.namespace], reference != secret.name
         {
-            let command = secret.isMarkedAsDataKey ? "conclave secret rm --force" : "docker secret rm"
+            let command = secret.traits.keepsValue ? "conclave secret rm --force" : "docker secret rm"
             throw APIError(
                 409, "secret \(secret.name) is kept, since \(reason); to remove it: \(command) \(secret.name)")
         }

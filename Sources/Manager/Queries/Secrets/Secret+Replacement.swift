@@ -1,6 +1,5 @@
 import DriverContract
 import Model
-import Store
 import Wire
 
 // What to do about a value that somebody may know who should not: a leaver, a compromised node, or the reader of a log.

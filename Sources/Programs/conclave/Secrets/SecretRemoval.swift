@@ -1,7 +1,6 @@
 import CommandLine
 import Meanings
 import Model
-import Store
 import Wire
 
 /// `conclave secret rm`.

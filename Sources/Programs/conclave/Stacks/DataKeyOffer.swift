@@ -2,7 +2,6 @@ import CommandLine
 import Compose
 import Meanings
 import Model
-import Store
 import Text
 import Wire
 

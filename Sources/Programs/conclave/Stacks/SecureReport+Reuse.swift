@@ -1,6 +1,5 @@
 import Compose
 import Model
-import Store
 
 extension SecureReport {
     /// Names the secrets that were stored already, and those whose values differ from the files'.

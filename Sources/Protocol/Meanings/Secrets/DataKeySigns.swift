@@ -56,7 +56,7 @@ extension Secret {
     /// - Parameter users: services and grants; those without the secret are ignored.
     /// - Returns: `nil` also if the secret has a mark, a schedule or a driver, since its owner has then decided.
     package func nameSuggestingDataKey(in users: [Service]) -> String? {
-        guard spec?.applicationKey == nil, !isObtained, !rotationSpec.isScheduled else { return nil }
+        guard role == .ordinary, !isObtained, !rotationSpec.isScheduled else { return nil }
         let programs = users.flatMap { [$0.spec, $0.hold?.spec] }.compactMap { $0?.task?.program }
         let names = [name] + programs.flatMap { $0.names(ofSecret: id) }
         return names.first { DataKeySigns.likelihood(ofName: $0) != .unlikely }

@@ -3,7 +3,7 @@ import Wire
 
 extension SecretSpec {
     /// Whether a server may have been set up with the value that the stack generated. No server needs an application's key.
-    package var isGeneratedForServer: Bool { isGeneratedOnce && applicationKey == nil }
+    package var isGeneratedForServer: Bool { isGeneratedOnce && marks().isEmpty }
 }
 
 extension Secret {
@@ -12,7 +12,7 @@ extension Secret {
 
     /// Why the removal of its stack leaves the secret; `nil`: it does not.
     package var reasonToKeep: String? {
-        if isMarkedAsDataKey { return "it is a data key, without which its data can't be read" }
+        if traits.keepsValue { return "it is a data key, without which its data can't be read" }
         guard isLabelledAsKept else { return nil }
         return spec?.isGeneratedOnce == true
             ? "it was generated once, and may open what a volume holds"

@@ -1,5 +1,4 @@
 import DriverContract
-import Model
 import Wire
 
 /// What a secret is for. `RoleTraits` has the table of what each role allows.
@@ -82,18 +81,5 @@ extension Secret {
         guard traits.owner == nil || earlier.heedsMarksOfOwnSecrets else { return traits }
         for mark in marks { traits.addVersioning(of: mark.traits) }
         return traits
-    }
-}
-
-extension ReplicatedStore {
-    /// A secret's traits at the store's level. A config is like an ordinary secret.
-    @specialized(where Object == Secret)
-    package func traits<Object: Versioned>(of object: Object) -> RoleTraits {
-        (object as? Secret)?.traits(earlier: earlier) ?? SecretRole.ordinary.traits
-    }
-
-    package func traits(of source: Source) -> RoleTraits {
-        guard case .secret(let id) = source else { return SecretRole.ordinary.traits }
-        return secrets.read(id) { $0.traits(earlier: earlier) } ?? SecretRole.ordinary.traits
     }
 }

@@ -1,5 +1,0 @@
-import Wire
-
-extension Secret {
-    package var isMarkedAsDataKey: Bool { spec?.applicationKey == .data }
-}
