@@ -3,7 +3,8 @@ import TestSupport
 import TestTraits
 import Testing
 
-/// Data keys on real daemons, judged by whether openssl in a task can still read what it has encrypted.
+/// Keys and their marks on real daemons. A data key is judged by whether openssl in a task can still read what it has
+/// encrypted.
 @Suite(.ownProcess, .enabled(if: isRoot, "sandboxes and mounts need root"))
 struct DataKeyTests {
     private struct Site {
@@ -149,6 +150,40 @@ struct DataKeyTests {
             #expect(try deploy("x-key: signing, x-rotate: 30d") == "signing, scheduled")
             #expect(try deploy(settings) == kind)
         }
+    }
+
+    @Test func `the authority takes no mark, and is reported as rotated once its root is replaced`() throws {
+        let site = try Site("rootmark")
+        defer { site.cluster.tearDown() }
+        let findings = "conclave secret report --format '{{.Findings}}'"
+        #expect(try site.shell("conclave authority create; \(findings)").contains("never-rotated"))
+        let refused = try site.shell("! conclave secret update --key data conclave-authority")
+        #expect(refused.contains("it holds the certificate authority's key"), "\(refused)")
+        #expect(try !site.shell("conclave authority rotate; \(findings)").contains("never-rotated"))
+    }
+
+    @Test func `a leaked signing key outdates the backup, and offboarding makes up no registry login`() throws {
+        let site = try Site("leakedroles")
+        defer { site.cluster.tearDown() }
+        let backUp = "conclave backup create --passphrase-file phrase"
+        try site.write("a long enough passphrase", to: "phrase")
+        try site.shell(
+            """
+            conclave secret create --key signing --generate password key
+            echo login | conclave secret create --label conclave.registry=registry.example pull -
+            \(backUp) first.backup
+            conclave secret update --generate password key
+            """)
+        let problems = "conclave problem ls || true"
+        #expect(try !site.shell(problems).contains("backup-outdated"))
+        try site.shell("conclave secret update --leaked --generate password key")
+        #expect(try site.shell(problems).contains("conclave backup create FILE"))
+        #expect(try !site.shell("\(backUp) second.backup; \(problems)").contains("backup-outdated"))
+
+        try site.shell("conclave user add ada --role admin --key; conclave user rm ada")
+        let said = try site.shell("conclave user offboard --generate password ada", exits: 10)
+        #expect(said.contains("change it at the registry") && said.contains("resume --wait key\n"), "\(said)")
+        #expect(try site.versions("pull") == "1 of 1")
     }
 
     @Test func `the paused replacement of a leaked key advises no abort`() throws {

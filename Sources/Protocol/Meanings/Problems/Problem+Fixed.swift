@@ -8,16 +8,16 @@ extension Problem {
     package static let backupOutdated = Problem(
         .backupOutdated, .cluster,
         "the last backup can't take the workers back, since keys were rotated or a manager left after it",
-        try: "conclave backup create")
+        try: "conclave backup create FILE")
 
     package static let backupBeforeMove = Problem(
         .backupOutdated, .cluster, "the last backup has a volume's earlier home, since the volume was moved after it",
-        try: "conclave backup create")
+        try: "conclave backup create FILE")
 
     package static let backupBeforeRevocation = Problem(
         .backupOutdated, .cluster,
         "the last backup would bring back a join token, the authority's root or a leaked key, which was replaced after it",
-        try: "conclave backup create")
+        try: "conclave backup create FILE")
 
     package static let noLeader = Problem(
         .noLeader, .cluster, "the cluster has no leader: tasks keep running, but nothing can change",
