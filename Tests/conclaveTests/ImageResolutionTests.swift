@@ -146,7 +146,8 @@ import Wire
         }
         #expect(lookup.resolveTag() == .digest(digest))
         #expect(sent[0].hasPrefix("url = \"https://r.test/v2/team/app/manifests/2\"\nproto = \"=https\""))
-        #expect(sent[1].hasPrefix("url = \"https://a.test/t\"\nproto = \"=https\""))
+        let query = hasUser ? "?service=r&scope=repository%3Ateam%2Fapp%3Apull" : ""
+        #expect(sent[1].hasPrefix("url = \"https://a.test/t\(query)\"\nproto = \"=https\""))
         #expect(sent[1].contains(hasUser ? "ann:s3" : "refresh_token=s3"))
         #expect(sent[2] == sent[0] + #"oauth2-bearer = "t\"output=x""# + "\n")
     }
