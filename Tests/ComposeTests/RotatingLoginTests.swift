@@ -65,6 +65,12 @@ struct RotatingLoginTests {
         #expect(try options(secured(database, variables)) == [wanted])
     }
 
+    @Test func `a login may come only from the hosts that the image allows its user`() throws {
+        let limited = Self.mariadb.replacing("MYSQL_USER:", with: "MARIADB_USER_HOST: '10.0.%', MYSQL_USER:")
+        #expect(try options(secured(limited, "{URL: 'mysql://ann:pw@db/d'}")) == ["database=d user-host=10.0.%"])
+        #expect(try options(secured(limited, "{URL: 'mysql://root:r00t@db/d'}")) == ["database=d"])
+    }
+
     @Test func `each account gets a login of its own, and the server's own user gets the first`() throws {
         let result = try secured(Self.mariadb, "{A_URL: 'mysql://root:r00t@db/blog', B_URL: 'mysql://ann:pw@db/d'}")
         #expect(result.stack.logins.map(\.key) == ["login", "root_login"])

@@ -86,7 +86,7 @@ package struct RotatingLogin {
             ? .role(account.user, isSuperuser: account.user == database.server.administrator?.user)
             : .databases(account.databases)
         let settings = [
-            "driver: \(driver)", "driver_opts: {\(Self.options(for: rights, at: database))}",
+            "driver: \(driver)", "driver_opts: {\(Self.options(for: rights, of: account.user, at: database))}",
             "x-seeds: {password: \(serverKeys.last ?? "")}", "x-rotate: \(Self.scalar(schedule))",
         ]
         declarations = [
@@ -98,7 +98,7 @@ package struct RotatingLogin {
         }
     }
 
-    private static func options(for rights: Rights, at database: StackDatabase) -> String {
+    private static func options(for rights: Rights, of user: String, at database: StackDatabase) -> String {
         let server = database.server
         var options = [("host", database.key)]
         switch rights {
@@ -111,6 +111,11 @@ package struct RotatingLogin {
             if names.count > 1 { options.append(("other-databases", names.dropFirst().joined(separator: ","))) }
             // The application may create a database only once it has its login.
             if names != [server.database] { options.append(("require-databases", "false")) }
+            // The login may come from no more hosts than the user that it replaces.
+            let isImagesUser = server.kind == .mariadb && user == server.application?.user
+            if isImagesUser, let hosts = database.variables["MARIADB_USER_HOST"], !["", "%"].contains(hosts) {
+                options.append(("user-host", hosts))
+            }
         }
         if let port = database.variables[server.kind == .postgres ? "PGPORT" : "MYSQL_TCP_PORT"] {
             options.append(("port", port))
