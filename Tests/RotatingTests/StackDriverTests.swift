@@ -63,6 +63,18 @@ struct StackDriverTests {
         #expect(!Planner.isConcerned(byChangesOf: [seed.source], in: store))
     }
 
+    @Test func `two servers that start with the driver's first value don't wait for each other`() throws {
+        var leader = try Leader(secrets: 0)
+        var login = Self.login()
+        login.driver?.options["host"] = "db,replica"
+        leader.world.deploy(["app", "db", "replica"].map { World.part($0, secrets: ["login"]) }, secrets: [login])
+        leader.world.settle()
+        for name in ["app", "db", "replica"] {
+            let reason = try #require(leader.world.holdReason(name))
+            #expect(!reason.hasFailed && reason.fault?.text == "secret shop_login has no value yet")
+        }
+    }
+
     // MARK: - A stopped server
 
     @Test func `a rotation and the checks wait for a stopped database without a problem, and follow its start`() throws

@@ -164,7 +164,8 @@ extension DeployOrder {
     /// Why the service must wait for a secret that a driver supplies; `nil`: its value is there.
     private func reason(toAwait secret: Secret, for service: Service, _ walk: inout Walk) -> HoldReason? {
         let head = store.head(of: secret)
-        if store.rotationState.isServed(secret.source, by: service.name) {
+        let isServer = store.rotationState.isServed(secret.source, by: service.name)
+        if isServer {
             // The server starts with the first value before that is prepared, or each would wait for the other.
             guard secret.versions.isEmpty else { return nil }
         } else {
@@ -180,8 +181,9 @@ extension DeployOrder {
         {
             return HoldReason(fault.prefixed("secret \(head.name) got no value: "), "", hasFailed: true)
         }
-        for server in head.boundServices(in: head.programOptions).compactMap(store.service(boundAs:))
-        where server.id != service.id {
+        // The first value needs no server, so a primary and its replica don't wait for each other.
+        let servers = isServer ? [] : head.boundServices(in: head.programOptions).compactMap(store.service(boundAs:))
+        for server in servers where server.id != service.id {
             if let reason = reason(toHold: server, &walk), reason.hasFailed { return reason }
         }
         return HoldReason("secret \(head.name) has no value yet", "")
