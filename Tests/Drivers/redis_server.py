@@ -165,6 +165,71 @@ class Redis(Rotator, Case):
         serve("127.0.0.9", "--requirepass", "after-the-backup")
         self.refused("service update --force", "check", first, code=REFUSED, **task)
 
+    def start_pair(self, primary, replica):
+        """A primary and its replica that both start with the first value, which is returned."""
+        self.options, self.seeds = {"host": "cache"}, {}
+        first = self.must(variables={"CONCLAVE_SERVICES": "cache="})
+        self.options = {"host": f"{primary},{replica}", "save": "false"}
+        passwords = ["--requirepass", first.value, "--masterauth", first.value, "--repl-diskless-sync-delay", "0"]
+        serve(primary, *passwords, "--dbfilename", f"{primary}.rdb")
+        serve(replica, *passwords, "--dbfilename", f"{replica}.rdb", "--replicaof", primary, "6379")
+        return first
+
+    def assert_replicates(self, version, primary, replica):
+        ask("-a", version.value, "CLIENT", "KILL", "TYPE", "replica", host=primary)
+        ask("-a", version.value, "SET", "writer", f"{primary} {version.handle}", host=primary)
+        wait_for(lambda: ask("-a", version.value, "GET", "writer", host=replica) == f"{primary} {version.handle}")
+
+    def test_a_replica_reconnects_after_a_rotation_and_after_a_failover(self):
+        pair = "127.0.3.1", "127.0.3.2"
+        first = self.start_pair(*pair)
+        second = self.rotate(valid=[first])
+        self.must("retire", first, valid=[second])
+        self.assertFalse(any(accepts(first, host) for host in pair))
+        self.assert_replicates(second, *pair)
+        ask("-a", second.value, "REPLICAOF", "NO", "ONE", host=pair[1])
+        ask("-a", second.value, "REPLICAOF", pair[1], "6379", host=pair[0])
+        self.assert_replicates(second, *reversed(pair))
+
+    def test_a_check_mends_a_retired_masterauth_and_reports_a_foreign_one(self):
+        pair = "127.0.4.1", "127.0.4.2"
+        first = self.start_pair(*pair)
+        second = self.rotate(valid=[first])
+        self.must("retire", first, valid=[second])
+        ask("-a", second.value, "CONFIG", "SET", "masterauth", first.value, host=pair[1])
+        self.assertFalse(hasattr(self.must("check", second), "warning"))
+        self.assert_replicates(second, *pair)
+        ask("-a", second.value, "CONFIG", "SET", "masterauth", "a,typo", host=pair[1])
+        ask("-a", second.value, "CLIENT", "KILL", "TYPE", "replica", host=pair[0])
+        wait_for(lambda: f"replica at {pair[1]} has no link" in getattr(self.must("check", second), "warning", ""))
+        self.assertIn("a,typo", ask("-a", second.value, "CONFIG", "GET", "masterauth", host=pair[1]))
+
+    def test_a_file_gets_the_new_masterauth_and_a_password_stays_while_that_is_refused(self):
+        host, file = "127.0.5.1", Path("/run/replica.conf")
+        file.write_text("user admin on\nuser app on\n")
+        serve(host, file)
+        self.options["host"] = host
+        old, new = self.rotate(), self.rotate()
+        for words in [("SET", "masteruser", "app"), ("SET", "masterauth", old.value), ("REWRITE",)]:
+            ask("CONFIG", *words, host=host)
+        self.refused("+config|set", "retire", old, valid=[new])
+        self.assertTrue(accepts(old, host))
+        ask("ACL", "SETUSER", "admin", "+config|set", host=host)
+        self.must("retire", old, valid=[new])
+        self.assertEqual([each.value in file.read_text() for each in [old, new]], [False, True])
+
+    def test_an_administrator_that_cannot_see_masterauth_is_told_if_that_matters(self):
+        hosts = ["127.0.6.1", "127.0.6.2"]
+        for host in hosts:
+            serve(host)
+            ask("ACL", "SETUSER", "admin", "-config|get", host=host)
+        self.options |= {"host": ",".join(hosts), "save": "false"}
+        version = self.rotate()
+        self.assertIn("+config|get", self.must("check", version).warning)
+        for host in hosts:
+            ask("ACL", "SETUSER", "app", "-@admin", host=host)
+        self.assertFalse(hasattr(self.must("check", version), "warning"))
+
     def test_a_password_from_before_the_driver_is_not_called_unknown(self):
         ask("ACL", "SETUSER", "mixed", "on", ">by-hand")
         version = self.rotate(user="mixed")

@@ -163,7 +163,9 @@ package struct DriverOrHookRun: Sendable {
     /// The versions whose values the server should accept now. A version that was made for another host is left out, so
     /// that its value is never sent to this one.
     private var validVersions: [StoredVersion] {
-        guard call.program == .check || isServersOwn else { return [] }
+        // Servers that log in to each other with the retiring password need one that stays.
+        let mayHandOver = call.program == .retire && secret.driverTraits.keepsUserName
+        guard call.program == .check || mayHandOver || isServersOwn else { return [] }
         return secret.versions.filter { version in
             let isGivenToServer = isServersOwn && [secret.completed, inheritedVersion].contains(version.number)
             let isPreparedAtServer =

@@ -57,11 +57,17 @@ struct RedisClient {
 
     /// The path of the server's configuration file, which is empty if it has none; `nil`: the administrator may not
     /// ask.
-    var configurationPath: String? {
+    var configurationPath: String? { facts(in: "server")["config_file"] }
+
+    /// A section of `INFO`, by name; empty if the administrator may not ask.
+    func facts(in section: String) -> [String: String] {
         // redis-cli prints this answer as it is.
-        (try? answerLines(to: ["INFO", "server"]))?.first { $0.hasPrefix("config_file:") }.map {
-            String($0.drop { $0 != ":" }.dropFirst())
+        var facts: [String: String] = [:]
+        for line in (try? answerLines(to: ["INFO", section])) ?? [] {
+            guard let colon = line.firstIndex(of: ":") else { continue }
+            facts[String(line[..<colon])] = String(line[colon...].dropFirst())
         }
+        return facts
     }
 
     /// Returns the answer as one line of CSV.

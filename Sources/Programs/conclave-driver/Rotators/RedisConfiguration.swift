@@ -55,6 +55,8 @@ struct RedisConfiguration {
         for name in Self.passwords {
             let answer = try words("CONFIG", "GET", name)
             guard answer.count > 1, !answer[1].isEmpty else { continue }
+            // The driver has replaced one of its own passwords, and the rewrite is to store the new one.
+            if name == "masterauth", values(of: name).last.map(RedisPassword.isInvented) == true { continue }
             // A password with a blank or an escape is taken to be the file's.
             let isPlain = answer[1].allSatisfy { !" \\'".contains($0) }
             if values(of: name).last.map({ isPlain && $0 != answer[1] }) ?? true {

@@ -1,10 +1,8 @@
 import Bytes
-import Cryptography
 import DriverContract
 
-/// A password for each version, all for one Redis user. The server receives only their hashes.
-///
-/// A version's handle is the start of its hash, by which `retire` finds the password.
+/// A password for each version, all for one Redis user. A server receives only their hashes, unless it logs in to its
+/// primary with one.
 struct RedisRotator: Driver {
     static let values = [
         "The secret's value is the password. The optional field username holds the user's name.",
@@ -39,10 +37,6 @@ struct RedisRotator: Driver {
             port: "6379", admin: "default",
             hostNote: "Redis does not replicate its users, so list every replica, as HOST[:PORT],…")
 
-    private static let handleDigits = 16
-    /// Redis knows nothing of a password but its hash, so the driver chooses passwords whose hashes share a prefix.
-    private static let hashMark = "c1a"
-
     private let run: DriverRun
     private let user: String
     /// Redis does not replicate its users, so `host` may list several servers, and a service stands for all its tasks.
@@ -76,19 +70,12 @@ struct RedisRotator: Driver {
             try server.send("ACL", "SETUSER", user)
             try saveUsers(at: server, isFirst: run.handle.isEmpty)
         }
-        var password = Array(Login.randomText(32).utf8)
-        // Counting through the last letters leaves over 160 bits.
-        while !Self.hash(password).hasPrefix(Self.hashMark) {
-            guard let index = password.lastIndex(where: { $0 != UInt8(ascii: "z") }) else { break }
-            password[index] = password[index] < UInt8(ascii: "a") ? UInt8(ascii: "a") : password[index] + 1
-            for later in password.indices.dropFirst(index + 1) { password[later] = UInt8(ascii: "a") }
-        }
-        let login = Login(name: user, password: String(decoding: password, as: UTF8.self))
-        return try login.offer(to: run, handle: String(Self.hash(password).prefix(Self.handleDigits)))
+        let login = Login(name: user, password: RedisPassword.invent())
+        return try login.offer(to: run, handle: RedisPassword.handle(ofHash: RedisPassword.hash(login.password.utf8)))
     }
 
     func prepare() throws(Failure) {
-        let hash = Self.hash(try Login.readPassword().utf8)
+        let hash = RedisPassword.hash(try Login.readPassword().utf8)
         for server in servers {
             try checkUser(at: server)
             try server.send("ACL", "SETUSER", user, "#" + hash)
@@ -97,9 +84,10 @@ struct RedisRotator: Driver {
     }
 
     func retire() throws(Failure) {
-        guard run.handle.count == Self.handleDigits, Hex.bytes(run.handle) != nil else {
+        guard run.handle.count == RedisPassword.handleDigits, Hex.bytes(run.handle) != nil else {
             throw Failure("this version's password was not created by the driver redis")
         }
+        try handOverLinks()
         for server in servers {
             // Removing a password that is gone would be an error.
             let hashes = try findUser(at: server).hashes.filter { $0.hasPrefix(run.handle) }
@@ -111,21 +99,22 @@ struct RedisRotator: Driver {
     /// Compares hashes, and so tries no login that could be wrong.
     func check() throws(Failure) {
         guard !run.handle.isEmpty else { return }
-        let present = Self.hash(try Login.readPassword().utf8)
+        let password = try Login.readPassword()
+        let present = RedisPassword.hash(password.utf8)
         let valid = try run.validVersions().filter { sharesLogin || !$0.handle.isEmpty }.map {
-            Self.hash($0.value.utf8)
+            RedisPassword.hash($0.value.utf8)
         }
         var handles: Set<String> = []
+        var warnings: [String] = []
         for server in servers {
-            let (flags, hashes) = try findUser(at: server)
-            handles.formUnion(
-                hashes.filter { $0.hasPrefix(Self.hashMark) }.map { String($0.prefix(Self.handleDigits)) })
-            guard flags.contains("on") else {
+            let account = try findUser(at: server)
+            handles.formUnion(account.hashes.filter(RedisPassword.isMarked).map(RedisPassword.handle))
+            guard account.flags.contains("on") else {
                 throw Failure("Redis at \(server.host) has no user \(user) that is switched on", exit: .gone)
             }
-            try warnOfFirstPassword(among: hashes, at: server)
-            let missing = Set(valid + [present]).subtracting(hashes).sorted()
-            guard !missing.isEmpty, !flags.contains("nopass") else { continue }
+            if let warning = firstPasswordWarning(among: account.hashes, at: server) { warnings.append(warning) }
+            let missing = Set(valid + [present]).subtracting(account.hashes).sorted()
+            guard !missing.isEmpty, !account.flags.contains("nopass") else { continue }
             if run["remake"].isEmpty ? !mustSave(server) : run.isOn("remake") {
                 for hash in missing { try server.send("ACL", "SETUSER", user, "#" + hash) }
                 try saveUsers(at: server)
@@ -133,24 +122,87 @@ struct RedisRotator: Driver {
                 throw Failure("the user \(user) of Redis at \(server.host) has lost the password", exit: .gone)
             }
         }
+        warnings += try checkReplication(with: password, valid: valid + [present])
+        if let warning = warnings.first { try run.report(.warning, warning) }
         try run.report(.handles, handles.sorted().joined(separator: "\n"))
     }
 
     /// A task that started before its secret had the driver keeps that password, which the driver may not remove.
-    private func warnOfFirstPassword(among hashes: [String], at server: RedisClient) throws(Failure) {
-        guard server.isTask, sharesLogin, hashes.contains(where: { !$0.hasPrefix(Self.hashMark) }) else { return }
-        try run.report(
-            .warning,
+    private func firstPasswordWarning(among hashes: [String], at server: RedisClient) -> String? {
+        guard server.isTask, sharesLogin, !hashes.allSatisfy(RedisPassword.isMarked) else { return nil }
+        return
             "Redis at \(server.host) still accepts a password from before the driver; to remove it, restart its clients from "
-                + "that time and then Redis, each with conclave service update --force")
+            + "that time and then Redis, each with conclave service update --force"
+    }
+
+    // MARK: - Replicas
+
+    /// Gives the servers that log in with the retiring password the newest one that all servers accept.
+    private func handOverLinks() throws(Failure) {
+        func isRetiring(_ password: String) -> Bool { RedisPassword.hash(password.utf8).hasPrefix(run.handle) }
+        let links = try servers.map { (server) throws(Failure) in try RedisReplication(of: server, as: user) }
+            .compactMap(\.self).filter { $0.password.map(isRetiring) == true }
+        guard !links.isEmpty else { return }
+        let accepted = try servers.map { (server) throws(Failure) in try findUser(at: server).hashes }
+        let successor = try run.validVersions().map(\.value).first { password in
+            !isRetiring(password) && accepted.allSatisfy { $0.contains(RedisPassword.hash(password.utf8)) }
+        }
+        // A secret that is being removed has none.
+        guard let successor else { return }
+        for link in links { try changeLogin(of: link, to: successor) }
+    }
+
+    /// Mends a server that has come back with a retired password from its file, and reports a replica without a link.
+    ///
+    /// - Parameter valid: the hashes of the passwords that are not retired.
+    /// - Returns: warnings.
+    private func checkReplication(with present: String, valid: [String]) throws(Failure) -> [String] {
+        guard servers.count > 1 else { return [] }
+        var warnings: [String] = []
+        var links: [RedisReplication] = []
+        for server in servers {
+            if let link = try RedisReplication(of: server, as: user) {
+                links.append(link)
+            } else if try findUser(at: server).mayReplicate {
+                warnings.append(
+                    "a rotation may cut a replica off, since the driver can't read masterauth at \(server.host); "
+                        + "give the administrator +config|get +config|set +info")
+            }
+        }
+        // The password for a primary that is not listed may be another secret's.
+        let hasPrimary = links.contains(where: \.isPrimary)
+        for link in links {
+            if hasPrimary, let password = link.password, RedisPassword.isInvented(password),
+                !valid.contains(RedisPassword.hash(password.utf8))
+            {
+                try changeLogin(of: link, to: present)
+            } else if link.isCutOff {
+                warnings.append(
+                    "the replica at \(link.server.host) has no link to its primary, and serves old data; its log says why"
+                )
+            }
+        }
+        return warnings
+    }
+
+    private func changeLogin(of link: RedisReplication, to password: String) throws(Failure) {
+        try link.logIn(with: password)
+        // An ACL file does not have this setting.
+        if run["save"] == "rewrite" { try link.server.send("CONFIG", "REWRITE") }
+        try saveUsers(at: link.server)
     }
 
     // MARK: - The user
 
-    private func findUser(at server: RedisClient) throws(Failure) -> (flags: [String], hashes: [String]) {
+    private func findUser(at server: RedisClient) throws(Failure) -> (
+        flags: [String], hashes: [String], mayReplicate: Bool
+    ) {
         let words = try server.send("ACL", "GETUSER", user).map { $0.filter { $0 != "\"" } }
         let flags = words.prefix { $0 != "passwords" }
-        return (Array(flags), Array(words.dropFirst(flags.count + 1).prefix { $0.count == 64 }))
+        let rights = Set(words.flatMap { $0.split(separator: " ") })
+        let hasAll = rights.contains("+@all") && rights.isDisjoint(with: ["-@admin", "-@dangerous", "-psync"])
+        let hashes = words.dropFirst(flags.count + 1).prefix { $0.count == 64 }
+        return (Array(flags), Array(hashes), hasAll || rights.contains("+psync"))
     }
 
     private func checkUser(at server: RedisClient) throws(Failure) {
@@ -166,10 +218,6 @@ struct RedisRotator: Driver {
                 why: "its first password would lock out all of its current clients",
                 try: "name another with --driver-opt user=NAME, or give this one a password first")
         }
-    }
-
-    private static func hash(_ password: some Sequence<UInt8>) -> String {
-        Hex.text(ForeignHashes.sha256(Array(password)))
     }
 
     // MARK: - Saving
