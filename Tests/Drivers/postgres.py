@@ -3,6 +3,7 @@
 import shutil
 import threading
 from pathlib import Path
+from types import SimpleNamespace
 
 from support import (
     ADMIN_PASSWORD,
@@ -224,6 +225,109 @@ class Postgres(Rotator, Case):
             version = self.rotate(role="feed", admin=admin)
             self.assertEqual((replicates(version), "REPLICATION" in getattr(version, "warning", "")), (may, not may))
             self.must("retire", version, role="feed", admin=admin)
+
+    def test_a_login_answers_as_its_role_does(self):
+        def answer(version, database, script):
+            done = run(*PSQL, input=script, env=login(version, database), check=False)
+            return done.stdout.strip() if done.returncode == 0 else "refused"
+
+        script = """ALTER ROLE postgres PASSWORD :'text'; CREATE ROLE anon; CREATE ROLE stranger;
+            CREATE ROLE boss LOGIN SUPERUSER PASSWORD 'fixed'; CREATE ROLE clerk LOGIN CREATEDB PASSWORD 'fixed' IN ROLE anon;
+            CREATE DATABASE office OWNER clerk; CREATE DATABASE vault; REVOKE CONNECT ON DATABASE office, vault FROM public"""
+        sql(script, text=ADMIN_PASSWORD)
+        # The answers for boss and for clerk.
+        cases = [
+            (
+                "office",
+                "SET ROLE anon; SELECT current_user; RESET ROLE; SELECT current_user",
+                "anon\nboss",
+                "anon\nclerk",
+            ),
+            ("office", "SET ROLE stranger; SELECT 1", "1", "refused"),
+            ("office", "SET SESSION AUTHORIZATION anon; SELECT session_user", "anon", "refused"),
+            ("vault", "SELECT 1", "1", "refused"),
+            (
+                "office",
+                "BEGIN; CREATE TABLE t (); SELECT tableowner FROM pg_tables WHERE tablename = 't'",
+                "boss",
+                "clerk",
+            ),
+            ("office", "CREATE DATABASE made; DROP DATABASE made; SELECT 1", "1", "1"),
+            ("office", "BEGIN; CREATE ROLE made; SELECT 1", "1", "refused"),
+        ]
+        for column, role in enumerate(["boss", "clerk"]):
+            logins = [SimpleNamespace(username=role, value="fixed"), self.rotate(role=role, admin="postgres")]
+            for database, script, *wanted in cases:
+                with self.subTest(role=role, script=script):
+                    self.assertEqual([answer(each, database, script) for each in logins], 2 * [wanted[column]])
+
+    def test_a_check_passes_on_what_has_changed_in_the_role_and_writes_nothing_else(self):
+        sql("CREATE ROLE mover ADMIN admin; ALTER ROLE mover IN DATABASE shop SET statement_timeout = '7s'")
+        other = self.rotate()
+        self.options["role"] = "mover"
+        old, new = self.rotate(), self.rotate()
+        script = """ALTER ROLE CURRENT_USER SET search_path = "a, b", public;
+            ALTER ROLE CURRENT_USER IN DATABASE shop RESET statement_timeout"""
+        sql(script, old)
+        sql("ALTER ROLE mover CONNECTION LIMIT 9")
+        self.must("check", new, valid=[other, old, new])
+        question = """SHOW search_path; SHOW statement_timeout;
+            SELECT rolconnlimit FROM pg_roles WHERE rolname = session_user; SELECT current_user"""
+        self.assertEqual([sql(question, each) for each in [old, new]], 2 * ['"a, b", public\n0\n9\nmover'])
+        self.assertEqual(sql(question, other), '"$user", public\n0\n-1\napp')
+        written = self.statements().count("statement: ALTER ROLE")
+        self.must("check", new, valid=[old, new])
+        self.assertEqual(self.statements().count("statement: ALTER ROLE"), written)
+
+    def test_a_login_is_a_superuser_only_while_its_role_is_one(self):
+        sql("CREATE ROLE chief SUPERUSER; ALTER ROLE postgres PASSWORD :'text'", text=ADMIN_PASSWORD)
+        self.options |= {"role": "chief", "admin": "postgres"}
+        version = self.rotate()
+        question = "SELECT rolsuper FROM pg_roles WHERE rolname = session_user"
+        self.assertEqual(sql(question, version), "t")
+        sql("ALTER ROLE chief NOSUPERUSER")
+        self.must("check", version)
+        self.assertEqual(sql(question, version), "f")
+
+    def test_the_remedies_let_a_login_cancel_its_own_query(self):
+        def cancels(version, preamble=""):
+            query = start("query.log", *PSQL, "-c", "SELECT pg_sleep(999)", env=login(version))
+            mine = f"FROM pg_stat_activity WHERE usename = '{version.username}'"
+            wait_for(lambda: sql(f"SELECT pid {mine} AND wait_event = 'PgSleep'"))
+            script = f"{preamble} SELECT pg_cancel_backend(pid) {mine} AND pid <> pg_backend_pid()"
+            answer = run(*PSQL, input=script, env=login(version), check=False).stdout.strip()
+            sql(f"SELECT pg_terminate_backend(pid) {mine}")
+            query.wait()
+            return answer == "t"
+
+        sql("CREATE ROLE impatient ADMIN admin")
+        version = self.rotate(role="impatient")
+        self.assertEqual((cancels(version), cancels(version, "SET ROLE NONE;")), (False, True))
+        sql("GRANT pg_signal_backend, pg_read_all_stats TO impatient")
+        self.assertTrue(cancels(version))
+
+    def test_a_login_whose_commit_hangs_does_not_appear_after_its_retirement(self):
+        def set_standby(name):
+            sql("ALTER SYSTEM SET synchronous_standby_names = :'text'; SELECT pg_reload_conf()", text=name)
+
+        version = self.must()
+        self.addCleanup(set_standby, "")
+        set_standby("absent")
+        # Only a process of the server that has read the setting makes commits wait.
+        sql("CHECKPOINT")
+        preparation = threading.Thread(target=self.step, args=["prepare", version])
+        preparation.start()
+        wait_for(lambda: sql("SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'"))
+        self.addCleanup(sql, "SET synchronous_commit = local; ALTER ROLE admin RESET synchronous_commit")
+        sql("SET synchronous_commit = local; ALTER ROLE admin SET synchronous_commit = local")
+        self.must("retire", version)
+        set_standby("")
+        preparation.join()
+        self.assertEqual(sql("SELECT to_regrole(:'text')", text=version.username), "")
+
+    def test_a_login_that_the_administrator_may_not_end_names_the_grant(self):
+        version = self.rotate()
+        self.refused(f'GRANT "{version.username}" TO "weak" WITH ADMIN OPTION', "retire", version, admin="weak")
 
     def test_a_server_may_demand_a_client_certificate(self):
         sql("CREATE DATABASE guarded OWNER app")

@@ -181,6 +181,9 @@ struct MariaDBRotator: UserRotator {
         return (try? client.runScript(query)) ?? [present]
     }
 
+    /// A user's privileges come from the driver's options, and new options make a new user.
+    func refreshLogin(named name: String) {}
+
     /// The method that the server gives new users, with the hash computed here: a statement with the password would
     /// reach the general log.
     ///

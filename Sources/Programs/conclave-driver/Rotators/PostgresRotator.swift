@@ -82,27 +82,49 @@ struct PostgresRotator: UserRotator {
         }
     }
 
-    /// The role's settings, as `name` and `value`, with the clause for their database and whether they can be copied.
-    private var roleSettings: String {
+    /// A role's settings as `name` and `value`, with the clause for their database and whether they can be copied.
+    ///
+    /// - Parameter owner: the role's name, as a literal.
+    private func settings(of owner: String) -> String {
         """
-        (SELECT name, substr(setting, length(name) + 2) AS value, ' IN DATABASE ' || quote_ident(datname) AS scope,
+        (SELECT name, substr(setting, length(name) + 2) AS value, coalesce(' IN DATABASE ' || quote_ident(datname), '') AS scope,
             (SELECT rolsuper FROM pg_roles WHERE rolname = current_user)
                 OR EXISTS (SELECT FROM pg_settings known WHERE lower(known.name) = lower(given.name) AND context = 'user') AS may
         FROM pg_db_role_setting JOIN pg_roles ON pg_roles.oid = setrole
             LEFT JOIN pg_database ON pg_database.oid = setdatabase, unnest(setconfig) setting, split_part(setting, '=', 1) given(name)
-        WHERE rolname = \(roleText) AND name <> 'role') settings
+        WHERE rolname = \(owner) AND name <> 'role')
         """
     }
 
-    /// The role's attributes that count at a login, before the session switches to the role, and whether they can be
-    /// copied. No limit applies to a superuser, and a limit of 0 only closes the role's own login.
+    /// The role's attributes that PostgreSQL looks for in the login, whichever role a session has switched to, and whether
+    /// replication can be copied. No limit applies to a superuser, and a limit of 0 only closes the role's own login.
     private var roleAttributes: String {
         """
         (SELECT CASE WHEN app.rolsuper OR app.rolconnlimit = 0 THEN -1 ELSE app.rolconnlimit END AS connections,
-            app.rolreplication AS replicates,
+            app.rolreplication AS replicates, app.rolsuper AS is_super,
             me.rolsuper OR me.rolreplication AND current_setting('server_version_num')::int >= 160000 AS may
         FROM pg_roles app, pg_roles me WHERE app.rolname = \(roleText) AND me.rolname = current_user) attributes
         """
+    }
+
+    /// The statements that give a login the attributes and settings of the role, which membership does not pass on. They
+    /// write only what differs, and must end their script: a list is copied through the transaction's own setting.
+    private func copyingRole(to login: String) -> String {
+        let alter = "ALTER ROLE \(PostgresClient.identifier(login))"
+        let held = settings(of: "'\(login)'")
+        let wanted = settings(of: roleText)
+        return """
+            SELECT CASE WHEN rolconnlimit <> connections THEN '\(alter) CONNECTION LIMIT ' || connections END,
+                CASE WHEN rolreplication <> replicates AND may THEN '\(alter) ' || CASE WHEN replicates THEN '' ELSE 'NO' END || 'REPLICATION' END,
+                CASE WHEN rolsuper <> is_super THEN '\(alter) ' || CASE WHEN is_super THEN '' ELSE 'NO' END || 'SUPERUSER' END
+            FROM \(roleAttributes), pg_roles WHERE rolname = '\(login)' \\gexec
+            SELECT format('\(alter)%s RESET %I', scope, name)
+            FROM (SELECT scope, name FROM \(held) held WHERE may EXCEPT SELECT scope, name FROM \(wanted) wanted) surplus \\gexec
+            SELECT CASE WHEN is_list THEN format('SELECT pg_catalog.set_config(%L, %L, true)', name, value) END,
+                format('\(alter)%s SET %I ', scope, name) || CASE WHEN is_list THEN 'FROM CURRENT' ELSE format('TO %L', value) END
+            FROM (\(wanted) EXCEPT \(held)) lacking, LATERAL (SELECT name IN (\(Self.listSettings))) kind(is_list)
+            WHERE may ORDER BY is_list \\gexec
+            """
     }
 
     /// Warns about settings that the new login will lack, and about replicas that will get it late.
@@ -110,7 +132,7 @@ struct PostgresRotator: UserRotator {
         let doubts = try client.runScript(
             """
             SELECT 'logins lack the role''s ' || string_agg(DISTINCT name, ', ') || ', which only a superuser can copy'
-            FROM (SELECT name FROM \(roleSettings) WHERE NOT may
+            FROM (SELECT name FROM \(settings(of: roleText)) wanted WHERE NOT may
                 UNION SELECT 'REPLICATION' FROM \(roleAttributes) WHERE replicates AND NOT may) lacking HAVING count(*) > 0;
             SELECT 'a replica lags by over \(Self.replicaSeconds) s; if services read from it, name it in try-hosts'
             FROM pg_stat_replication WHERE replay_lag > '\(Self.replicaSeconds) s' AND \(run["try-hosts"].isEmpty) LIMIT 1;
@@ -129,23 +151,23 @@ struct PostgresRotator: UserRotator {
 
     func makeLogin(_ login: Login) throws(Failure) {
         let name = PostgresClient.identifier(login.name)
-        // \password sends only a verifier, so no statement that the server may log has the password. A role's settings
-        // are not inherited. A list is copied through this transaction's own setting, and so comes last.
+        // \password sends only a verifier, so no statement that the server may log has the password.
         try client.runScript(
             """
+            SET LOCAL application_name = '\(Self.sessionName(making: login.name))';
             SELECT 'CREATE ROLE \(name)' WHERE to_regrole('\(name)') IS NULL \\gexec
             ALTER ROLE \(name) LOGIN VALID UNTIL 'infinity';
-            SELECT 'ALTER ROLE \(name) CONNECTION LIMIT ' || connections || CASE WHEN replicates AND may THEN ' REPLICATION' ELSE '' END
-            FROM \(roleAttributes) \\gexec
             GRANT \(role) TO \(name);
             ALTER ROLE \(name) SET role = \(roleText);
             \\password \(name)
-            SELECT CASE WHEN is_list THEN format('SELECT pg_catalog.set_config(%L, %L, true)', name, value) END,
-                format('ALTER ROLE \(name)%s SET %I ', scope, name)
-                    || CASE WHEN is_list THEN 'FROM CURRENT' ELSE format('TO %L', value) END
-            FROM \(roleSettings), LATERAL (SELECT name IN (\(Self.listSettings))) kind(is_list)
-            WHERE may ORDER BY is_list \\gexec
+            \(copyingRole(to: login.name))
             """, answers: "\(login.password)\n\(login.password)\n")
+    }
+
+    private static func sessionName(making login: String) -> String { "conclave \(login)" }
+
+    func refreshLogin(named name: String) throws(Failure) {
+        try client.runScript(copyingRole(to: try Login.inventedName(in: run, handle: name)))
     }
 
     /// Waits until the replicas have the new login. One that is delayed on purpose must not stop rotations, so the wait
@@ -183,14 +205,22 @@ struct PostgresRotator: UserRotator {
     func retire() throws(Failure) {
         let login = try Login.inventedName(in: run)
         let name = PostgresClient.identifier(login)
+        try endPreparation(of: login)
         // Only a member of a role may close its connections, and give its objects away. A query would outlive DROP
         // ROLE.
-        try client.runScript(
-            """
-            SELECT 'ALTER ROLE \(name) NOLOGIN',
-                CASE WHEN NOT pg_has_role(oid, 'USAGE') THEN 'GRANT \(name) TO CURRENT_USER' END
-            FROM pg_roles WHERE rolname = '\(login)' \\gexec
-            """)
+        do throws(Failure) {
+            try client.runScript(
+                """
+                SELECT 'ALTER ROLE \(name) NOLOGIN',
+                    CASE WHEN NOT pg_has_role(oid, 'USAGE') THEN 'GRANT \(name) TO CURRENT_USER' END
+                FROM pg_roles WHERE rolname = '\(login)' \\gexec
+                """)
+        } catch  where error.exit == nil && error.why.contains("permission denied") {
+            // From PostgreSQL 16 on, an administrator has no rights over a login that it created in an earlier version.
+            throw Failure(
+                "the administrator may not end the login \(name)", why: error.why,
+                try: "as a superuser: GRANT \(name) TO \(PostgresClient.identifier(run["admin"])) WITH ADMIN OPTION")
+        }
         let databases = try client.runScript(
             """
             SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
@@ -206,5 +236,15 @@ struct PostgresRotator: UserRotator {
                 in: String(decoding: database, as: UTF8.self))
         }
         try client.runScript("DROP ROLE IF EXISTS \(name);")
+    }
+
+    /// A `prepare` that has timed out may still wait in its commit, for a synchronous standby. Its login is invisible until
+    /// then, and would appear after `retire` has found nothing.
+    private func endPreparation(of login: String) throws(Failure) {
+        let ending = """
+            SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+            WHERE application_name = '\(Self.sessionName(making: login))' AND usename = session_user;
+            """
+        while try !client.runScript(ending).isEmpty { usleep(100_000) }
     }
 }

@@ -12,6 +12,8 @@ protocol UserRotator: Driver {
     func tryLogin(_ login: Login, at server: DatabaseAccess) throws(Failure)
     /// The users who may log in, and whose names the driver could have invented; with `present`, if that one may.
     func listLogins(with present: String) throws(Failure) -> [String]
+    /// Gives a user what has changed, since it was created, in the account that it stands for.
+    func refreshLogin(named name: String) throws(Failure)
 }
 
 extension UserRotator {
@@ -53,6 +55,13 @@ extension UserRotator {
                 try makeLogin(Login(name: Login.inventedName(in: run, handle: version.handle), password: version.value))
             }
             try tryCurrentLogin(login)
+        }
+        do throws(Failure) {
+            for name in try run.validVersions().map(\.handle) where logins.contains(name) {
+                try refreshLogin(named: name)
+            }
+        } catch  where error.exit != .away {
+            try run.report(.warning, "a login lacks the latest settings of its role: \(error.why)")
         }
     }
 
