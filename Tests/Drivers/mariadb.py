@@ -1,7 +1,9 @@
 """The rotator for MariaDB and MySQL."""
 
 import os
+import re
 import shutil
+import unittest
 from pathlib import Path
 
 from support import (
@@ -20,6 +22,7 @@ from support import (
 )
 
 MYSQL = os.environ.get("MYSQL")
+REPOSITORY = Path(__file__).resolve().parents[2]
 
 
 def client(version):
@@ -194,3 +197,18 @@ class MariaDB(Rotator, Case):
         sql("CREATE VIEW my_shop.answer AS SELECT 1", old)
         self.assertFalse(accepts(new, "ALTER VIEW my_shop.answer AS SELECT 2"))
         self.assertEqual(sql("USE my_shop; CREATE OR REPLACE VIEW answer AS SELECT 2; SELECT * FROM answer", new), "2")
+
+    @unittest.skipIf(MYSQL or not shutil.which("mariadb-dump"), "needs MariaDB and mariadb-dump")
+    def test_a_later_user_restores_a_dump_with_routines_as_the_manual_says(self):
+        sql("CREATE DATABASE board")
+        self.options |= {"admin": "mighty", "database": "board"}
+        old, new = self.rotate(), self.rotate()
+        script = """USE board; CREATE TABLE posts AS SELECT 42 AS n; CREATE VIEW recent AS SELECT n FROM posts;
+            CREATE PROCEDURE p() SELECT 43; CREATE FUNCTION f() RETURNS int DETERMINISTIC RETURN 44"""
+        sql(script, old)
+        dump = run("mariadb-dump", "--no-defaults", "-uroot", "-S/run/my.sock", "--routines", "board").stdout
+        self.must("retire", old)
+        page = (REPOSITORY / "Sources/Manual/Users/Services/DatabaseBackups.md").read_text()
+        restored = run("sed", "-E", re.search(r"^\$ sed -E '(.*)' restored", page, re.MULTILINE)[1], input=dump).stdout
+        run(*client(new), "board", input=restored)
+        self.assertEqual(sql("USE board; SELECT n FROM recent; CALL p(); SELECT f()", new), "42\n43\n44")

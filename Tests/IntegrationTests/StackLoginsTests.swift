@@ -189,7 +189,9 @@ struct StackLoginsTests {
         let (programs, web) = (try #require(DatabaseHosts.programs), Repository.root.path + "/Tools/Demos/Web")
         try makePostgres(rig)
         try rig.control("image", ["shop", "\(web)/app", "\(programs)/bin/psql"])
-        try rig.control("image", ["redis", "\(web)/app", "/usr/bin/redis-server", "/usr/bin/redis-cli"])
+        try rig.control(
+            "image",
+            ["redis", Repository.root.path + "/Tools/Fixtures/redis", "/usr/bin/redis-server", "/usr/bin/redis-cli"])
         try rig.must(
             on: "w1",
             """

@@ -51,6 +51,8 @@ struct SecureReport {
                     + "at \(login.server), on the schedule \(schedule.printable)")
             login.clients.forEach(showClient)
             session.print("    " + Self.words(for: login.rights).printable)
+            session.print(
+                "    The manual's page Users/Secrets/LoginDifferences.md lists how it differs from a fixed login.")
         }
         if secured.logins.flatMap(\.clients).contains(where: { !$0.runsOnce && !$0.staysUp }) {
             session.print(
