@@ -71,12 +71,14 @@ struct RoleScene {
         try team.runDrivers()
     }
 
-    /// Asks for a new value in the way that the secret takes one: from its driver, or generated.
+    /// Asks for a new value in the way that the secret takes one: from its driver, generated, or given.
     func request(_ edit: (inout VersionChange) -> Void = { _ in }) throws -> Operation {
         var change = VersionChange()
-        if try secret.isObtained { change.rotate = true } else { change.recipe = "password" }
+        change.rotate = try secret.isObtained
+        if role.traits.takes.recipe { change.recipe = "password" }
         edit(&change)
-        return update { $0.change = change }
+        let value = change.rotate || !change.recipe.isEmpty ? nil : SecretBox(SecretBytes(copying: Bytes(utf8: "new")))
+        return update { ($0.change, $0.value) = (change, value) }
     }
 
     /// Gives the secret a new value, and takes that into use.

@@ -14,7 +14,8 @@ import Wire
 /// Tries every action on a secret of every role, through the leader's checks and apply.
 @Suite struct SecretRoleTests {
     private enum Action: String, CaseIterable {
-        case update, data, signing, registry, member, schedule, stage, rollback, leak, seed, task, remove, stack
+        case update, generate, data, signing, registry, member, schedule, stage, rollback, leak, seed, task, remove,
+            stack
         case report, offboard, backup
     }
 
@@ -22,18 +23,18 @@ import Wire
     /// creates the secret in a stack. `report` is the source, after one replacement. `offboard` is a word of what a
     /// leaver's administrator is told to do, and `backup` says what replacing a leaked value does to the last one.
     private static let answers = """
-        role              update data signing registry member schedule stage rollback leak seed task remove stack report    offboard   backup
-        ordinary          yes    yes  yes     yes      -      yes      yes   yes      no   yes  yes  yes    yes   generated usual      kept
-        dataKey           no     yes  no      no       -      no       no    no       no   yes  yes  no     yes   generated re-encrypt kept
-        signingKey        yes    yes  yes     no       -      yes      yes   yes      yes  yes  yes  yes    yes   generated --leaked   outdated
-        registryLogin     yes    no   no      yes      -      yes      yes   yes      no   yes  yes  yes    yes   generated registry   kept
-        notificationURL   yes    no   no      no       -      no       no    no       no   no   no   yes    no    generated notify     kept
-        authorityKey      no     no   no      no       -      no       no    no       no   no   no   yes    no    authority root       outdated
-        importedKey       yes    no   no      no       -      no       no    no       no   no   no   yes    no    generated root       kept
-        certificate       no     no   no      no       no     yes      yes   yes      no   yes  yes  yes    yes   driver    usual      kept
-        publicCertificate no     no   no      no       no     yes      yes   yes      no   yes  yes  yes    yes   driver    usual      kept
-        issuerKey         no     no   no      no       -      no       no    no       yes  no   no   yes    no    issuer    withdraw   outdated
-        identityToken     no     no   no      no       -      no       no    no       no   no   no   yes    yes   driver    expired    kept
+        role              update generate data signing registry member schedule stage rollback leak seed task remove stack report    offboard   backup
+        ordinary          yes    yes      yes  yes     yes      -      yes      yes   yes      no   yes  yes  yes    yes   generated usual      kept
+        dataKey           no     no       yes  no      no       -      no       no    no       no   yes  yes  no     yes   generated re-encrypt kept
+        signingKey        yes    yes      yes  yes     no       -      yes      yes   yes      yes  yes  yes  yes    yes   generated --leaked   outdated
+        registryLogin     yes    no       no   no      yes      -      no       yes   yes      no   yes  yes  yes    yes   given     registry   kept
+        notificationURL   yes    no       no   no      no       -      no       no    no       no   no   no   yes    no    given     notify     kept
+        authorityKey      no     no       no   no      no       -      no       no    no       no   no   no   yes    no    authority root       outdated
+        importedKey       yes    no       no   no      no       -      no       no    no       no   no   no   yes    no    given     root       kept
+        certificate       no     no       no   no      no       no     yes      yes   yes      no   yes  yes  yes    yes   driver    usual      kept
+        publicCertificate no     no       no   no      no       no     yes      yes   yes      no   yes  yes  yes    yes   driver    usual      kept
+        issuerKey         no     no       no   no      no       -      no       no    no       yes  no   no   yes    no    issuer    withdraw   outdated
+        identityToken     no     no       no   no      no       -      no       no    no       no   no   no   yes    yes   driver    expired    kept
         """
 
     @Test(arguments: SecretRole.allCases)
@@ -58,6 +59,7 @@ import Wire
         func attempt(_ operation: Operation) -> String { team.refusal(operation, as: nil) == nil ? "yes" : "no" }
         switch action {
         case .update: return attempt(.newValue(of: scene.name))
+        case .generate: return attempt(scene.update { $0.change = VersionChange { $0.recipe = "password" } })
         case .data, .signing: return attempt(scene.mark(action.rawValue))
         case .registry: return attempt(scene.update { $0.labelsAdded = [SecretSpec.registryLabel: "other.example"] })
         case .member:
@@ -106,7 +108,25 @@ import Wire
     @Test func `a marked secret can't be given a driver that has a role`() throws {
         let scene = try RoleScene(.dataKey)
         let driver = RoleScene.spec(for: .certificate).driver
-        #expect(scene.team.refusal(scene.update { $0.driver = driver }, as: nil)?.why == "it holds a certificate's key")
+        #expect(
+            scene.team.refusal(scene.update { $0.driver = driver }, as: nil)?.why == "it holds a certificate or its key"
+        )
+    }
+
+    @Test func `a certificate is rolled back only by force while the root is being replaced`() throws {
+        let scene = try RoleScene(.certificate)
+        try scene.team.must(.changeCluster(ChangeCluster { $0.authority = AuthorityStep { $0.pauses = true } }))
+        try scene.team.must(.rotate(CertificateContract.authority))
+        try scene.team.runDrivers()
+        try #require(scene.team.store.authority?.authority?.stage == .trusting)
+        func rollback(force: Bool) -> Operation {
+            scene.update {
+                ($0.reference, $0.change) = ("it.crt", VersionChange { ($0.rollback, $0.force) = (true, force) })
+            }
+        }
+        #expect(scene.team.refusal(rollback(force: false), as: nil)?.message == "secret it.crt was not rolled back")
+        #expect(scene.team.refusal(rollback(force: true), as: nil) == nil)
+        #expect(scene.team.refusal(.newValue(of: "it.crt"), as: nil)?.why == "it holds a certificate or its key")
     }
 
     @Test(arguments: [FeatureLevel.previous, FeatureLevel.own])

@@ -139,6 +139,18 @@ class Guard(WebCase):
         self.assertRaises(BlockingIOError, listener.accept)
 
 
+class SavedFiles(WebCase):
+    driver = "http"
+
+    def setUp(self):
+        self.options, self.seeds = {"address": "https://localhost:8901", "path": "a", "field": "word"}, {}
+
+    def test_an_answer_and_an_authority_may_have_a_byte_order_mark_and_utf16_is_named(self):
+        self.serve("127.0.0.1", 8901, (200, '\ufeff{"word": "marked"}'.encode(), {}), tls=self.server_context())
+        self.assertEqual(self.must(seeds={"ca": "\ufeff" + authority()}).value, "marked")
+        self.refused("not text in UTF-8", seeds={"ca": authority().encode("utf-16").decode(errors="surrogateescape")})
+
+
 class Images(WebCase):
     """Only the check of an image follows redirects."""
 

@@ -159,6 +159,7 @@ struct DataKeyTests {
         #expect(try site.shell("conclave authority create; \(findings)").contains("never-rotated"))
         let refused = try site.shell("! conclave secret update --key data conclave-authority")
         #expect(refused.contains("it holds the certificate authority's key"), "\(refused)")
+        #expect(try site.shell("! conclave secret rotate conclave-authority").contains("try: conclave authority"))
         #expect(try !site.shell("conclave authority rotate; \(findings)").contains("never-rotated"))
     }
 
@@ -178,6 +179,8 @@ struct DataKeyTests {
         #expect(try !site.shell(problems).contains("backup-outdated"))
         try site.shell("conclave secret update --leaked --generate password key")
         #expect(try site.shell(problems).contains("conclave backup create FILE"))
+        #expect(
+            try site.shell("conclave backup rehearse --passphrase-file phrase first.backup").contains("a leaked key"))
         #expect(try !site.shell("\(backUp) second.backup; \(problems)").contains("backup-outdated"))
 
         try site.shell("conclave user add ada --role admin --key; conclave user rm ada")

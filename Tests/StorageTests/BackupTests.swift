@@ -200,6 +200,11 @@ import Wire
         let secret = BackupKey.text(of: key)
         #expect(try BackupKey.readSecret(secret).publicKey == key.publicKey)
         #expect(throws: BackupError.self) { _ = try BackupKey.readSecret(SecretBytes(copying: Bytes(utf8: text))) }
+        let saved: [UInt8] = [0xef, 0xbb, 0xbf] + (unsafe secret.borrow { unsafe [UInt8]($0) }) + [0x0d, 0x0a]
+        #expect(try BackupKey.readSecret(SecretBytes(copying: Bytes(saved))).publicKey == key.publicKey)
+        let wide = Bytes([0xff, 0xfe] + saved.dropFirst(3).flatMap { (byte: UInt8) -> [UInt8] in [byte, 0] })
+        let refusal = #expect(throws: BackupError.self) { _ = try BackupKey.readSecret(SecretBytes(copying: wide)) }
+        #expect(String(describing: refusal).contains("UTF-16"))
         for offset in 10..<text.count {
             var changed = Array(text.utf8)
             changed[offset] = changed[offset] == UInt8(ascii: "7") ? UInt8(ascii: "8") : UInt8(ascii: "7")

@@ -23,6 +23,13 @@ package enum FileText {
         bytes.dropFirst(ByteOrderMark(startOf: bytes) == .utf8 ? UTF8.width(mark) : 0)
     }
 
+    /// The same without the white space around it, for a file that holds one word.
+    package static func trimmedContent<Source: BidirectionalCollection<UInt8>>(of bytes: Source) -> Source.SubSequence {
+        var rest = content(of: bytes).drop { $0 <= 0x20 }
+        while let last = rest.last, last <= 0x20 { rest = rest.dropLast() }
+        return rest
+    }
+
     /// Without a mark, UTF-16 shows in the zero half of its first character.
     package static func isUTF16(_ bytes: some Collection<UInt8>) -> Bool {
         ByteOrderMark(startOf: bytes) == .utf16 || bytes.prefix(2).contains(0)

@@ -69,9 +69,7 @@ package struct JoinSecret: Sendable, CustomStringConvertible {
     ///
     /// - Throws: `IdentityError.token` with a sentence for the person who typed it.
     package init(parsing saved: UnsafeRawBufferPointer) throws(IdentityError) {
-        var rest = unsafe FileText.content(of: saved).drop { $0 <= 0x20 }
-        while let last = unsafe rest.last, last <= 0x20 { unsafe rest = rest.dropLast() }
-        let text = unsafe UnsafeRawBufferPointer(rebasing: rest)
+        let text = unsafe UnsafeRawBufferPointer(rebasing: FileText.trimmedContent(of: saved))
         let head = unsafe String(decoding: text.prefix(Self.headBytes), as: UTF8.self).uppercased()
         guard head.hasPrefix("CNCLT-") else {
             guard unsafe FileText.isUTF16(saved) else { throw .token("a join token begins with CNCLT-1-") }

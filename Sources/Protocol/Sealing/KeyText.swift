@@ -27,18 +27,16 @@ package enum KeyText {
         }
     }
 
-    /// Ignores case and surrounding white space.
+    /// Ignores case, a byte order mark and surrounding white space.
     ///
     /// - Parameter otherwise: the mistake to report if the text does not begin with `head`, which is in capitals.
     package static func decode(
-        _ text: UnsafeRawBufferPointer, _ head: String, _ otherwise: String
+        _ saved: UnsafeRawBufferPointer, _ head: String, _ otherwise: String
     ) throws(Mistake) -> SecretBytes {
-        var range = 0..<text.count
-        while let first = range.first, unsafe text[first] <= 0x20 { range.removeFirst() }
-        while let last = range.last, unsafe text[last] <= 0x20 { range.removeLast() }
-        let text = unsafe UnsafeRawBufferPointer(rebasing: text[range])
+        let text = unsafe UnsafeRawBufferPointer(rebasing: FileText.trimmedContent(of: saved))
         guard unsafe String(decoding: text.prefix(headBytes), as: UTF8.self).uppercased() == head else {
-            throw Mistake(why: otherwise)
+            let isUTF16 = unsafe FileText.isUTF16(saved)
+            throw Mistake(why: isUTF16 ? "it is in UTF-16; convert it with iconv -f UTF-16 -t UTF-8" : otherwise)
         }
         guard text.count == textBytes else {
             throw Mistake(why: "a key has \(textBytes) characters, this one \(text.count)")

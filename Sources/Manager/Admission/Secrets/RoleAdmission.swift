@@ -1,4 +1,5 @@
 import Model
+import Queries
 import SharedRules
 import Store
 import Wire
@@ -35,24 +36,40 @@ package struct RoleAdmission {
         let old = store.secret(id)
         var secret = old ?? Secret()
         if let spec { secret.spec = spec }
-        let role = (old == nil ? spec?.reservedRole : nil) ?? secret.role
+        // A set is replaced as a whole, so the role that its driver gives binds the members too.
+        let head = store.head(of: secret)
+        let role = (old == nil ? spec?.reservedRole : nil) ?? head.unmarkedRole ?? secret.role
         let takes = role.traits.takes
         func require(_ isAllowed: Bool, _ what: String) throws(Failure) {
             guard !isAllowed else { return }
             throw Failure(
                 .invalid, "secret \(secret.name) can't \(what)", why: "it holds \(role.traits.noun)",
-                try: role.ownWay(for: secret))
+                try: role.ownWay(for: head))
         }
         if hasValue { try require(takes.value, "be given a value") }
-        if change?.rollback == true { try require(takes.rollback, "be rolled back") }
+        let isNewlyScheduled =
+            secret.rotationSpec.isScheduled && secret.rotationSpec.schedule != old?.rotationSpec.schedule
+        if isNewlyScheduled { try require(takes.schedule, "have a schedule") }
+        let isRotatedByRecipe = !secret.isObtained && (isNewlyScheduled || change?.rotate == true)
+        if isRotatedByRecipe || change?.recipe.isEmpty == false { try require(takes.recipe, "be generated") }
+        if change?.rollback == true {
+            try require(takes.rollback, "be rolled back")
+            if role == .certificate, change?.force != true { try checkRootIsSteady(for: secret) }
+        }
         if change?.rollout?.stage == true { try require(takes.staging, "have a staged value") }
         guard let spec else { return }
-        if secret.rotationSpec.isScheduled, secret.rotationSpec.schedule != old?.rotationSpec.schedule {
-            try require(takes.schedule, "have a schedule")
-        }
         if old == nil, spec.labels[StackLabel.namespace] != nil { try require(takes.stack, "belong to a stack") }
         try checkSpelling(of: spec, after: old?.spec)
         try checkMarks(of: secret, as: role, after: old)
+    }
+
+    /// Each stage of a root's replacement waits until the certificates from before it are out of use.
+    private func checkRootIsSteady(for certificate: Secret) throws(Failure) {
+        guard store.authority?.authority?.stage ?? .unspecified != .unspecified else { return }
+        throw Failure(
+            .conflict, "secret \(certificate.name) was not rolled back",
+            why: "the authority's root is being replaced, which would then wait for this certificate",
+            try: "again once conclave authority status shows the end; or --force")
     }
 
     /// Any other secret would be rolled out as usual, although its user expects the old value to be cut off.
@@ -75,18 +92,15 @@ package struct RoleAdmission {
             try: "data or signing")
     }
 
-    /// A set is renewed as a whole, so a member's mark would also stop or change the renewal of its head.
     private func checkMarks(of secret: Secret, as role: SecretRole, after old: Secret?) throws(Failure) {
         let marks = secret.spec?.marks() ?? []
         let oldMarks = old?.spec?.marks() ?? []
         let added = marks.first { !oldMarks.contains($0) }
-        guard let mark = added ?? (role == old?.role ? nil : marks.first) else { return }
-        let head = store.head(of: secret)
-        let holder = secret.head.isEmpty ? role : head.role
-        guard let other = holder.traits.takes.mark ? marks.first(where: { $0 != mark }) : holder else { return }
+        guard let mark = added ?? (secret.role == old?.role ? nil : marks.first) else { return }
+        guard let other = role.traits.takes.mark ? marks.first(where: { $0 != mark }) : role else { return }
         throw Failure(
             .invalid, "secret \(secret.name) can't be marked as \(mark.traits.noun)",
-            why: "\(secret.head.isEmpty || marks.contains(other) ? "it" : "its set") holds \(other.traits.noun)",
+            why: "it holds \(other.traits.noun)",
             try: "a secret of its own for that purpose")
     }
 
@@ -110,20 +124,5 @@ package struct RoleAdmission {
             .conflict, "the rollout of the data key \(step.name) was not aborted",
             why: "tasks may have encrypted data with version \(step.to)",
             try: "to return to version \(step.from) anyway: conclave secret rollback --force \(step.name)")
-    }
-}
-
-extension SecretRole {
-    /// The advice for a change that the role does not take.
-    fileprivate func ownWay(for secret: Secret) -> String {
-        switch traits.remedy {
-        case .newRoot: "conclave authority --help"
-        case .withdrawal: "conclave issuer --help"
-        case .newURL: "conclave notify set --help"
-        case .expiry: "x-identity in a stack file, or conclave service create --identity"
-        case .newValue, .newKey, .reencryption, .newLogin:
-            "conclave secret rotate \(secret.name); or to give it values yourself: "
-                + "conclave secret update --driver \"\" \(secret.name)"
-        }
     }
 }

@@ -2,7 +2,8 @@ import DriverContract
 import Model
 import Wire
 
-// What to do about a value that somebody may know who should not: a leaver, a compromised node, or the reader of a log.
+// How a secret is replaced, in the words of our advice. A value has leaked if a leaver, a compromised node or the reader of
+// a log may know it.
 
 extension IdentityContract {
     /// The command that ends all identity tokens at once.
@@ -26,4 +27,20 @@ extension Secret {
 
     /// What an update or a rotation needs before the secret's name, so that the leaked value is no longer accepted.
     package var leakOption: String { traits.remedy == .newKey ? "--leaked " : "" }
+}
+
+extension SecretRole {
+    /// The advice for a change that the role does not take.
+    package func ownWay(for secret: Secret) -> String {
+        switch traits.remedy {
+        case .newRoot: "conclave authority --help"
+        case .withdrawal: "conclave issuer --help"
+        case .newURL: "conclave notify set --help"
+        case .expiry: "x-identity in a stack file, or conclave service create --identity"
+        case .newLogin: "log in at the registry, and deploy with --with-registry-auth"
+        case .newValue, .newKey, .reencryption:
+            "conclave secret rotate \(secret.name); or to give it values yourself: "
+                + "conclave secret update --driver \"\" \(secret.name)"
+        }
+    }
 }

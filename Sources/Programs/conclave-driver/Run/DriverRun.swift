@@ -106,6 +106,9 @@ extension DriverRun {
             failure.advice = "put the file into a secret, and give --seed ca=SECRET"
             throw failure
         }
+        guard !FileText.isUTF16((try? Files.readBytes(at: path)) ?? []) else {
+            throw Failure("the authority's certificate is not text in UTF-8", try: "save it as PEM in UTF-8")
+        }
         return path
     }
 

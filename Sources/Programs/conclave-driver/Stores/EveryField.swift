@@ -1,3 +1,4 @@
+import Bytes
 import Meanings
 import Model
 import StoreAPIs
@@ -9,7 +10,9 @@ extension DriverRun {
     var takesEveryField: Bool { self["field"] == "*" }
 
     /// Reads a store's document. A fraction among all fields becomes a string, so that `1.10` arrives as it was written.
-    func readDocument(_ bytes: [UInt8]) -> JSON? { try? JSON.read(bytes, fractionsAsText: takesEveryField) }
+    func readDocument(_ bytes: [UInt8]) -> JSON? {
+        try? JSON.read(Array(FileText.content(of: bytes)), fractionsAsText: takesEveryField)
+    }
 
     /// The secret's own value: the field that the settings name, or all of them.
     func chosenValue(in content: JSON, at path: JSONPath = .topLevel) throws(Failure) -> [UInt8] {

@@ -1,3 +1,4 @@
+import Bytes
 import DriverContract
 import Glibc
 import HTTP
@@ -82,7 +83,7 @@ struct StoreClient {
         let response = try WebClient.send(request).mapError(failure).get()
         var answer = StoreAnswer(
             store: store, subject: subject, status: response.status, bytes: response.body,
-            body: try? JSON.read(response.body))
+            body: try? JSON.read(Array(FileText.content(of: response.body))))
         if response.status >= 400, let header = response.headers["retry-after"] {
             answer.restSeconds = RetryAfter.seconds(header, now: Int64(time(nil)))
         }

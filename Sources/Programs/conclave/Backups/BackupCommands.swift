@@ -136,20 +136,26 @@ enum BackupCommands {
         session.print("restorable as of \(moment(head.taken)), entry \(head.index): \(values) values open")
         let backupNote = NoteBackup(.rehearsed, index: head.index, taken: head.taken)
         let isRecorded = recordBackup(backupNote, session, of: head.clusterID)
-        if path != nil, isRecorded { warnOfNewerKeys(than: cluster, session) }
+        if path != nil, isRecorded { warnIfOutdated(cluster, at: head.index, session) }
         return 0
     }
 
-    private static func warnOfNewerKeys(than saved: Cluster, _ session: Session) {
+    private static func warnIfOutdated(_ saved: Cluster, at index: Index, _ session: Session) {
         guard case .status(let status)? = try? session.askDaemon(.getStatus(GetStatus())).result, let keys = status.keys
         else {
             return session.printNote("the cluster did not answer, so its keys were not compared with the backup's")
         }
-        guard keys.linkEpoch > saved.linkEpoch || keys.rootEpoch > saved.rootEpoch else { return }
+        guard keys.linkEpoch > saved.linkEpoch || keys.rootEpoch > saved.rootEpoch else {
+            // A backup that went to standard output may be newer than the last one that the cluster has recorded.
+            guard index <= status.backups?.storedIndex ?? .zero,
+                let problem = status.problems.first(where: { $0.knownCode == .backupOutdated })
+            else { return }
+            return session.printWarning("\(problem.sentence); create a new one: conclave backup create FILE")
+        }
         session.printWarning(
             "workers could not reconnect to a cluster restored from this backup, since keys were rotated or a "
                 + "manager left after it; they would have to leave and join again. Create a new one: conclave backup "
-                + "create")
+                + "create FILE")
     }
 
     /// A new backup of the running cluster, sealed in transit to a key that exists only in this process.

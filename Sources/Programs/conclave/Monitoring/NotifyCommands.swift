@@ -211,8 +211,7 @@ enum NotifyCommands {
 
     /// Reads the locked memory in place. The driver drops a byte order mark, and white space around the URL.
     private static func isURL(_ bytes: UnsafeRawBufferPointer) -> Bool {
-        var rest = unsafe FileText.content(of: bytes).drop { $0 <= 0x20 }
-        while unsafe rest.last.map({ $0 <= 0x20 }) == true { unsafe rest = rest.dropLast() }
+        let rest = unsafe FileText.trimmedContent(of: bytes)
         let hasScheme = ["https://", "http://"].contains {
             unsafe rest.count > $0.utf8.count && rest.starts(with: $0.utf8) { $0 | 0x20 == $1 }
         }

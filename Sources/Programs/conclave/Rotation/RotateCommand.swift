@@ -1,5 +1,6 @@
 import CommandLine
 import Model
+import Queries
 import Wire
 
 /// `conclave secret rotate`.
@@ -60,6 +61,13 @@ enum RotateCommand {
     }
 
     private static func rotateSecret(_ secret: Secret, _ session: Session) throws(Failure) -> Int32 {
+        // A new version only begins such a replacement, and its own command tells of the further steps.
+        guard secret.traits.renewal != .inStages else {
+            throw Failure(
+                .invalid, "secret \(secret.name) is replaced by a command of its own",
+                why: "it holds \(secret.traits.noun)",
+                try: secret.role.ownWay(for: secret))
+        }
         var change = try RolloutFlags.versionChange(session)
         change.rollout = try RolloutFlags.rolloutSpec(session, over: secret.rotationSpec.rollout)
         try askForRun(of: secret, change: change, session)

@@ -25,8 +25,10 @@ package struct RoleTraits: Sendable {
 
     /// The changes that a request may ask for. The leader refuses the others.
     package struct Takes: Sendable {
-        /// A value from the user, or from a recipe.
+        /// A value from the user.
         package let value: Bool
+        /// A random value, now or by a schedule. `false`: only somebody else can make one that works.
+        package let recipe: Bool
         /// A label that gives the secret, or a member of its set, a role.
         package let mark: Bool
         package let schedule: Bool
@@ -102,7 +104,8 @@ extension SecretRole {
                 renewal: .onRequest, keepsValue: false, hasTwoRounds: false, isOutsideReleases: false,
                 isReadWithoutLeader: false, isPublished: false, outdatesBackups: false,
                 takes: .init(
-                    value: true, mark: true, schedule: true, staging: true, rollback: true, leak: false, stack: true),
+                    value: true, recipe: true, mark: true, schedule: true, staging: true, rollback: true, leak: false,
+                    stack: true),
                 remedy: .newValue, reportsExpiry: true, noun: "a value")
         case .dataKey:
             RoleTraits(
@@ -110,7 +113,8 @@ extension SecretRole {
                 renewal: .onRequest, keepsValue: true, hasTwoRounds: false, isOutsideReleases: false,
                 isReadWithoutLeader: false, isPublished: false, outdatesBackups: false,
                 takes: .init(
-                    value: true, mark: true, schedule: true, staging: true, rollback: true, leak: false, stack: true),
+                    value: true, recipe: true, mark: true, schedule: true, staging: true, rollback: true, leak: false,
+                    stack: true),
                 remedy: .reencryption, reportsExpiry: true, noun: "a data key")
         case .signingKey:
             RoleTraits(
@@ -118,7 +122,8 @@ extension SecretRole {
                 renewal: .onRequest, keepsValue: false, hasTwoRounds: true, isOutsideReleases: false,
                 isReadWithoutLeader: false, isPublished: false, outdatesBackups: true,
                 takes: .init(
-                    value: true, mark: true, schedule: true, staging: true, rollback: true, leak: true, stack: true),
+                    value: true, recipe: true, mark: true, schedule: true, staging: true, rollback: true, leak: true,
+                    stack: true),
                 remedy: .newKey, reportsExpiry: true, noun: "a signing key")
         case .registryLogin:
             RoleTraits(
@@ -126,7 +131,8 @@ extension SecretRole {
                 renewal: .onRequest, keepsValue: false, hasTwoRounds: false, isOutsideReleases: true,
                 isReadWithoutLeader: false, isPublished: false, outdatesBackups: false,
                 takes: .init(
-                    value: true, mark: true, schedule: true, staging: true, rollback: true, leak: false, stack: true),
+                    value: true, recipe: false, mark: true, schedule: true, staging: true, rollback: true, leak: false,
+                    stack: true),
                 remedy: .newLogin, reportsExpiry: true, noun: "a registry login")
         case .notificationURL:
             RoleTraits(
@@ -134,7 +140,8 @@ extension SecretRole {
                 renewal: .onRequest, keepsValue: false, hasTwoRounds: false, isOutsideReleases: false,
                 isReadWithoutLeader: true, isPublished: false, outdatesBackups: false,
                 takes: .init(
-                    value: true, mark: false, schedule: false, staging: false, rollback: false, leak: false,
+                    value: true, recipe: false, mark: false, schedule: false, staging: false, rollback: false,
+                    leak: false,
                     stack: false),
                 remedy: .newURL, reportsExpiry: true, noun: "a URL for notifications")
         case .authorityKey:
@@ -143,7 +150,8 @@ extension SecretRole {
                 renewal: .inStages, keepsValue: false, hasTwoRounds: false, isOutsideReleases: false,
                 isReadWithoutLeader: false, isPublished: false, outdatesBackups: true,
                 takes: .init(
-                    value: false, mark: false, schedule: false, staging: false, rollback: false, leak: false,
+                    value: false, recipe: false, mark: false, schedule: false, staging: false, rollback: false,
+                    leak: false,
                     stack: false),
                 remedy: .newRoot, reportsExpiry: true, noun: "the certificate authority's key")
         case .importedKey:
@@ -152,7 +160,8 @@ extension SecretRole {
                 renewal: .onRequest, keepsValue: false, hasTwoRounds: false, isOutsideReleases: false,
                 isReadWithoutLeader: false, isPublished: false, outdatesBackups: false,
                 takes: .init(
-                    value: true, mark: false, schedule: false, staging: false, rollback: false, leak: false,
+                    value: true, recipe: false, mark: false, schedule: false, staging: false, rollback: false,
+                    leak: false,
                     stack: false),
                 remedy: .newRoot, reportsExpiry: false, noun: "the certificate authority's key")
         case .certificate, .publicCertificate:
@@ -161,8 +170,9 @@ extension SecretRole {
                 renewal: .beforeExpiry, keepsValue: false, hasTwoRounds: false, isOutsideReleases: false,
                 isReadWithoutLeader: false, isPublished: false, outdatesBackups: false,
                 takes: .init(
-                    value: false, mark: false, schedule: true, staging: true, rollback: true, leak: false, stack: true),
-                remedy: .newValue, reportsExpiry: true, noun: "a certificate's key")
+                    value: false, recipe: false, mark: false, schedule: true, staging: true, rollback: true,
+                    leak: false, stack: true),
+                remedy: .newValue, reportsExpiry: true, noun: "a certificate or its key")
         case .issuerKey:
             RoleTraits(
                 reach: .cluster(
@@ -171,7 +181,8 @@ extension SecretRole {
                 renewal: .inStages, keepsValue: false, hasTwoRounds: false, isOutsideReleases: false,
                 isReadWithoutLeader: false, isPublished: true, outdatesBackups: true,
                 takes: .init(
-                    value: false, mark: false, schedule: false, staging: false, rollback: false, leak: true,
+                    value: false, recipe: false, mark: false, schedule: false, staging: false, rollback: false,
+                    leak: true,
                     stack: false),
                 remedy: .withdrawal, reportsExpiry: true, noun: "the key that signs identity tokens")
         case .identityToken:
@@ -180,7 +191,8 @@ extension SecretRole {
                 renewal: .inPlace, keepsValue: false, hasTwoRounds: false, isOutsideReleases: false,
                 isReadWithoutLeader: false, isPublished: false, outdatesBackups: false,
                 takes: .init(
-                    value: false, mark: false, schedule: false, staging: false, rollback: false, leak: false,
+                    value: false, recipe: false, mark: false, schedule: false, staging: false, rollback: false,
+                    leak: false,
                     stack: true),
                 remedy: .expiry, reportsExpiry: false, noun: "an identity token")
         }
