@@ -105,6 +105,13 @@ import Wire
         #expect(scene.team.refusal(.newValue(of: scene.name), as: nil)?.advice == "conclave authority --help")
     }
 
+    @Test func `a secret whose schedule generates its values can't become a registry login`() throws {
+        let scene = try RoleScene(.ordinary)
+        try scene.team.must(scene.update { $0.rotation = RotationSpec { $0.schedule = "30d" } })
+        let marking = scene.update { $0.labelsAdded = [SecretSpec.registryLabel: "registry.example"] }
+        #expect(scene.team.refusal(marking, as: nil)?.message == "secret it can't be generated")
+    }
+
     @Test func `a marked secret can't be given a driver that has a role`() throws {
         let scene = try RoleScene(.dataKey)
         let driver = RoleScene.spec(for: .certificate).driver

@@ -148,7 +148,7 @@ class SavedFiles(WebCase):
     def test_an_answer_and_an_authority_may_have_a_byte_order_mark_and_utf16_is_named(self):
         self.serve("127.0.0.1", 8901, (200, '\ufeff{"word": "marked"}'.encode(), {}), tls=self.server_context())
         self.assertEqual(self.must(seeds={"ca": "\ufeff" + authority()}).value, "marked")
-        self.refused("not text in UTF-8", seeds={"ca": authority().encode("utf-16").decode(errors="surrogateescape")})
+        self.refused("is in UTF-16", seeds={"ca": authority().encode("utf-16").decode(errors="surrogateescape")})
 
 
 class Images(WebCase):

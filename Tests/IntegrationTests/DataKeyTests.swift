@@ -189,6 +189,21 @@ struct DataKeyTests {
         #expect(try site.versions("pull") == "1 of 1")
     }
 
+    @Test func `a removed key that had a schedule can be taken from a backup`() throws {
+        let site = try Site("takenkeys")
+        defer { site.cluster.tearDown() }
+        try site.write("a long enough passphrase", to: "phrase")
+        let said = try site.shell(
+            """
+            conclave secret create --key signing --generate hex:32 --rotate-every 30d --overlap 1h key
+            conclave backup create --passphrase-file phrase first.backup
+            conclave secret rm key
+            conclave backup take --passphrase-file phrase --as key first.backup key
+            """)
+        #expect(said.contains("has no schedule"), "\(said)")
+        #expect(try site.versions("key") == "1 of 1")
+    }
+
     @Test func `the paused replacement of a leaked key advises no abort`() throws {
         let site = try Site("leakedkeys")
         defer { site.cluster.tearDown() }

@@ -47,8 +47,8 @@ package struct RoleAdmission {
                 try: role.ownWay(for: head))
         }
         if hasValue { try require(takes.value, "be given a value") }
-        let isNewlyScheduled =
-            secret.rotationSpec.isScheduled && secret.rotationSpec.schedule != old?.rotationSpec.schedule
+        let keepsSchedule = secret.rotationSpec.schedule == old?.rotationSpec.schedule && secret.role == old?.role
+        let isNewlyScheduled = secret.rotationSpec.isScheduled && !keepsSchedule
         if isNewlyScheduled { try require(takes.schedule, "have a schedule") }
         let isRotatedByRecipe = !secret.isObtained && (isNewlyScheduled || change?.rotate == true)
         if isRotatedByRecipe || change?.recipe.isEmpty == false { try require(takes.recipe, "be generated") }
@@ -69,7 +69,7 @@ package struct RoleAdmission {
         throw Failure(
             .conflict, "secret \(certificate.name) was not rolled back",
             why: "the authority's root is being replaced, which would then wait for this certificate",
-            try: "again once conclave authority status shows the end; or --force")
+            try: "a new certificate instead: conclave secret rotate \(certificate.name)")
     }
 
     /// Any other secret would be rolled out as usual, although its user expects the old value to be cut off.

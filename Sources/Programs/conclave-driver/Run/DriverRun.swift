@@ -107,7 +107,7 @@ extension DriverRun {
             throw failure
         }
         guard !FileText.isUTF16((try? Files.readBytes(at: path)) ?? []) else {
-            throw Failure("the authority's certificate is not text in UTF-8", try: "save it as PEM in UTF-8")
+            throw Failure("the authority's certificate is in UTF-16", try: "convert it with iconv -f UTF-16 -t UTF-8")
         }
         return path
     }

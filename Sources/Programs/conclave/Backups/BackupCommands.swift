@@ -252,9 +252,16 @@ enum BackupCommands {
             var put = PutSecret()
             var spec = found.spec ?? SecretSpec()
             spec.name = new
+            // A schedule needs a recipe, and a value that is given has none.
+            let losesSchedule = !found.isObtained && found.rotationSpec.isScheduled
+            if losesSchedule {
+                spec.rotation?.schedule = ""
+                spec.rotation?.rollout = nil
+            }
             put.spec = spec
             put.value = value
             session.print(SecretID(bytes: try session.askDaemon(.putSecret(put)).id))
+            if losesSchedule { session.printNote("the new secret has no schedule; it needs a generated value for one") }
             return 0
         }
         var replace = ReplaceSecret()
