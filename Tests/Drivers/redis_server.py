@@ -218,17 +218,28 @@ class Redis(Rotator, Case):
         self.must("retire", old, valid=[new])
         self.assertEqual([each.value in file.read_text() for each in [old, new]], [False, True])
 
-    def test_an_administrator_that_cannot_see_masterauth_is_told_if_that_matters(self):
+    def test_a_password_stays_while_a_replica_may_have_it_unseen(self):
         hosts = ["127.0.6.1", "127.0.6.2"]
         for host in hosts:
             serve(host)
             ask("ACL", "SETUSER", "admin", "-config|get", host=host)
         self.options |= {"host": ",".join(hosts), "save": "false"}
-        version = self.rotate()
-        self.assertIn("+config|get", self.must("check", version).warning)
+        removed, old, new = self.rotate(), self.rotate(), self.rotate()
+        self.refused("+config|get", "retire", old, valid=[new])
+        self.must("retire", removed)
+        self.assertEqual([accepts(each, hosts[0]) for each in [removed, old]], [False, True])
         for host in hosts:
             ask("ACL", "SETUSER", "app", "-@admin", host=host)
-        self.assertFalse(hasattr(self.must("check", version), "warning"))
+        self.must("retire", old, valid=[new])
+        self.assertFalse(accepts(old, hosts[0]))
+
+    def test_a_replica_keeps_its_password_until_another_works_everywhere(self):
+        pair = "127.0.7.1", "127.0.7.2"
+        first = self.start_pair(*pair)
+        second = self.must(valid=[first])
+        self.must("prepare", second, valid=[first], host=pair[1])
+        self.refused("no other one works at all servers", "retire", first, valid=[first, second])
+        self.assert_replicates(first, *pair)
 
     def test_a_password_from_before_the_driver_is_not_called_unknown(self):
         ask("ACL", "SETUSER", "mixed", "on", ">by-hand")

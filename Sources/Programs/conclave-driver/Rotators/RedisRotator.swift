@@ -138,17 +138,34 @@ struct RedisRotator: Driver {
     // MARK: - Replicas
 
     /// Gives the servers that log in with the retiring password the newest one that all servers accept.
+    ///
+    /// - Throws: if a replica could be cut off, so that the password stays valid.
     private func handOverLinks() throws(Failure) {
         func isRetiring(_ password: String) -> Bool { RedisPassword.hash(password.utf8).hasPrefix(run.handle) }
-        let links = try servers.map { (server) throws(Failure) in try RedisReplication(of: server, as: user) }
-            .compactMap(\.self).filter { $0.password.map(isRetiring) == true }
-        guard !links.isEmpty else { return }
-        let accepted = try servers.map { (server) throws(Failure) in try findUser(at: server).hashes }
-        let successor = try run.validVersions().map(\.value).first { password in
-            !isRetiring(password) && accepted.allSatisfy { $0.contains(RedisPassword.hash(password.utf8)) }
+        let others = try run.validVersions().map(\.value).filter { !isRetiring($0) }
+        // A secret that is being removed needs no successor.
+        guard !others.isEmpty else { return }
+        var links: [RedisReplication] = []
+        for server in servers {
+            if let link = try RedisReplication(of: server, as: user) {
+                if link.password.map(isRetiring) == true { links.append(link) }
+            } else if servers.count > 1, try findUser(at: server).mayReplicate {
+                throw Failure(
+                    "the driver can't read masterauth at \(server.host)",
+                    why: "a replica may log in with this password",
+                    try: "give the administrator +config|get +config|set +info")
+            }
         }
-        // A secret that is being removed has none.
-        guard let successor else { return }
+        guard let first = links.first else { return }
+        let accepted = try servers.map { (server) throws(Failure) in try findUser(at: server).hashes }
+        let successor = others.first { password in
+            accepted.allSatisfy { $0.contains(RedisPassword.hash(password.utf8)) }
+        }
+        guard let successor else {
+            throw Failure(
+                "Redis at \(first.server.host) logs in to its primary with this password",
+                why: "no other one works at all servers", try: "rotate the secret again")
+        }
         for link in links { try changeLogin(of: link, to: successor) }
     }
 
@@ -159,16 +176,8 @@ struct RedisRotator: Driver {
     private func checkReplication(with present: String, valid: [String]) throws(Failure) -> [String] {
         guard servers.count > 1 else { return [] }
         var warnings: [String] = []
-        var links: [RedisReplication] = []
-        for server in servers {
-            if let link = try RedisReplication(of: server, as: user) {
-                links.append(link)
-            } else if try findUser(at: server).mayReplicate {
-                warnings.append(
-                    "a rotation may cut a replica off, since the driver can't read masterauth at \(server.host); "
-                        + "give the administrator +config|get +config|set +info")
-            }
-        }
+        let links = try servers.map { (server) throws(Failure) in try RedisReplication(of: server, as: user) }
+            .compactMap(\.self)
         // The password for a primary that is not listed may be another secret's.
         let hasPrimary = links.contains(where: \.isPrimary)
         for link in links {
@@ -188,8 +197,8 @@ struct RedisRotator: Driver {
     private func changeLogin(of link: RedisReplication, to password: String) throws(Failure) {
         try link.logIn(with: password)
         // An ACL file does not have this setting.
-        if run["save"] == "rewrite" { try link.server.send("CONFIG", "REWRITE") }
-        try saveUsers(at: link.server)
+        guard run["save"] == "rewrite" else { return try saveUsers(at: link.server) }
+        try link.server.send("CONFIG", "REWRITE")
     }
 
     // MARK: - The user
