@@ -203,6 +203,9 @@ class Redis(Rotator, Case):
         ask("-a", second.value, "CLIENT", "KILL", "TYPE", "replica", host=pair[0])
         wait_for(lambda: f"replica at {pair[1]} has no link" in getattr(self.must("check", second), "warning", ""))
         self.assertIn("a,typo", ask("-a", second.value, "CONFIG", "GET", "masterauth", host=pair[1]))
+        ask("-a", second.value, "ACL", "SETUSER", "default", ">from-dot-env", host=pair[0])
+        tasks = {"CONCLAVE_SERVICES": f"cache={pair[0]} copy={pair[1]}"}
+        self.assertIn("has no link", self.must("check", second, host="cache,copy", variables=tasks).warning)
 
     def test_a_file_gets_the_new_masterauth_and_a_password_stays_while_that_is_refused(self):
         host, file = "127.0.5.1", Path("/run/replica.conf")

@@ -122,8 +122,9 @@ struct RedisRotator: Driver {
                 throw Failure("the user \(user) of Redis at \(server.host) has lost the password", exit: .gone)
             }
         }
-        warnings += try checkReplication(with: password, valid: valid + [present])
-        if let warning = warnings.first { try run.report(.warning, warning) }
+        // A check has one warning, and stale data is the more urgent.
+        let cutOff = try checkReplication(with: password, valid: valid + [present])
+        if let warning = (cutOff + warnings).first { try run.report(.warning, warning) }
         try run.report(.handles, handles.sorted().joined(separator: "\n"))
     }
 
