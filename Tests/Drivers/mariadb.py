@@ -3,18 +3,24 @@
 import os
 import re
 import shutil
+import time
 import unittest
 from pathlib import Path
+from types import SimpleNamespace
 
 from support import (
     ADMIN_PASSWORD,
     AWAY,
     AWKWARD,
+    GONE,
+    LISTS_OTHERS,
     REFUSED,
+    REMAKE,
     Case,
     Rotator,
     authority,
     client_certificate,
+    connect,
     run,
     stand_in,
     start,
@@ -41,6 +47,12 @@ def accepts(version, script="SELECT 1"):
     return run(*client(version), input=script, check=False).returncode == 0
 
 
+def without_definers(dump):
+    """Runs the manual's own command."""
+    page = (REPOSITORY / "Sources/Manual/Users/Services/DatabaseBackups.md").read_text()
+    return run("sed", "-E", re.search(r"^\$ sed -E '(.*)' restored", page, re.MULTILINE)[1], input=dump).stdout
+
+
 def setUpModule():
     authority()
     authority("client")
@@ -54,7 +66,7 @@ def setUpModule():
     options = "--socket=/run/my.sock --skip-name-resolve --general-log --general-log-file=/run/statements.log"
     options += " --ssl-cert=/run/server.crt --ssl-key=/run/server.key" + (" --log-raw --mysqlx=0" if MYSQL else "")
     options += " --ssl-ca=/run/client.crt --secure-file-priv=/run/my"
-    start("my.log", server, *common, "--user=root", *options.split(), "--skip-log-bin")
+    start("my.log", server, *common, "--user=root", *options.split(), "--skip-log-bin", "--event-scheduler=ON")
     wait_for(lambda: accepts(None))
     password = ADMIN_PASSWORD.replace("\\", "\\\\").replace("'", "''")
     sql(f"""CREATE DATABASE my_shop; CREATE DATABASE myxshop;
@@ -198,6 +210,140 @@ class MariaDB(Rotator, Case):
         self.assertFalse(accepts(new, "ALTER VIEW my_shop.answer AS SELECT 2"))
         self.assertEqual(sql("USE my_shop; CREATE OR REPLACE VIEW answer AS SELECT 2; SELECT * FROM answer", new), "2")
 
+    def test_sessions_are_listed_with_their_ids_and_ages(self):
+        version, other = self.rotate(), self.rotate()
+        counter, sessions = self.sessions(version)
+        self.assertEqual(sessions, [])
+        began = time.monotonic()
+        local = connect(self, [*client(version), "-n", "-hlocalhost", "-S/run/my.sock", "--protocol=socket"])
+        busy = connect(self, [*client(version), "-n"])
+        ids = [int(ask("SELECT connection_id();")) for ask in [busy, local]]
+        connect(self, [*client(other), "-n"])("SELECT 1;")
+        time.sleep(2 if MYSQL else 0.5)
+        busy("SELECT 1;")
+        later, sessions = self.sessions(version)
+        shown = [(each.id, each.begun, each.address) for each in sessions]
+        self.assertEqual(shown, [(ids[0], "-", "127.0.0.1"), (ids[1], "-", "socket")])
+        self.assertTrue(counter < min(ids) and max(ids) < later)
+        self.assertTrue(500 <= sessions[1].active <= 1000 * (time.monotonic() - began + (2 if MYSQL else 0)), sessions)
+        self.refused("can't be reached", "sessions", version, code=AWAY, port=9)
+        sql(f"ALTER USER {version.username} ACCOUNT LOCK")
+        self.assertEqual(self.sessions(version)[1], [])
+        self.must("retire", version)
+        self.assertEqual(self.sessions(version)[1], [])
+
+    def test_a_routine_or_an_event_is_no_session_of_its_definer_and_outlives_its_retirement(self):
+        old, new = self.rotate(), self.rotate()
+        script = """USE my_shop; CREATE PROCEDURE slow() SELECT sleep(777);
+            CREATE EVENT nightly ON SCHEDULE AT now() DO SELECT sleep(777)"""
+        sql(script, old)
+        start("query.log", *client(new), "-e", "CALL my_shop.slow()")
+        running = "SELECT id FROM information_schema.processlist WHERE info = 'SELECT sleep(777)' ORDER BY id"
+        wait_for(lambda: len(sql(running).split()) == 2)
+        ids = sql(running).split()
+        self.addCleanup(sql, "".join(f"KILL {each};" for each in ids))
+        self.assertEqual(self.sessions(old)[1], [])
+        self.must("retire", old)
+        self.assertEqual(sql(running).split(), ids)
+
+    def test_an_administrator_who_sees_no_sessions_is_told_the_grant(self):
+        sql("CREATE USER blind@'127.%'; GRANT CREATE USER ON *.* TO blind@'127.%'")
+        sql("GRANT ALL ON my_shop.* TO blind@'127.%' WITH GRANT OPTION")
+        self.options |= {"admin": "blind", "end_connections": "false"}
+        self.seeds = {}
+        version = self.rotate()
+        connect(self, [*client(version), "-n"])("SELECT 1;")
+        result = self.must("sessions", version)
+        self.assertEqual((hasattr(result, "sessions"), result.warning), (False, version.warning))
+        sql(result.warning.split(", run ")[1])
+        self.assertEqual(len(self.sessions(version)[1]), 1)
+        self.assertFalse(hasattr(self.must(), "warning"))
+        self.assertFalse(hasattr(self.must("check", version, variables=LISTS_OTHERS), "others"))
+
+    def test_a_login_that_cannot_be_made_again_keeps_its_refusal(self):
+        gone, changed = self.must(), self.rotate()
+        sql(f"ALTER USER {changed.username} IDENTIFIED BY 'other'")
+        self.addCleanup(sql, "SET GLOBAL read_only = OFF")
+        sql("SET GLOBAL read_only = ON")
+        self.refused("is read-only", "check", gone, code=GONE, variables=REMAKE)
+        self.refused("is read-only", "check", changed, code=REFUSED, variables=REMAKE)
+        sql("SET GLOBAL read_only = OFF")
+        self.must("check", changed, variables=REMAKE)
+        self.assertTrue(accepts(changed))
+
+    def test_accounts_that_no_driver_has_made_are_listed(self):
+        version = self.rotate()
+        before = self.others(version)
+        self.assertLessEqual({"root@localhost", "weak"}, before)
+        self.assertFalse(before & {"admin", "mariadb.sys@localhost", "mysql.sys@localhost", version.username})
+        self.rotate(admin="mighty", database="myxshop", user_host="127.%")
+        self.rotate(admin="mighty", database=None, seeds={"database": "myxshop"})
+        script = f"""CREATE ROLE clerks; CREATE USER closed ACCOUNT LOCK;
+            CREATE USER evil_abcdefghijkl, login_abcdefghijkl, myxshop_abcdefghijkl;
+            CREATE USER admin@'10.%', {version.username}@'10.%';
+            GRANT ALL ON my_shop.* TO evil_abcdefghijkl, login_abcdefghijkl, {version.username}@'10.%';
+            GRANT ALL ON myxshop.* TO myxshop_abcdefghijkl; GRANT CREATE USER ON *.* TO myxshop_abcdefghijkl"""
+        sql(script)
+        posing = {f"{stem}_abcdefghijkl" for stem in ["evil", "login", "myxshop"]}
+        self.assertEqual(self.others(version) - before, posing | {"admin@10.%", f"{version.username}@10.%"})
+
+    def test_a_login_answers_as_a_fixed_user_does_but_for_the_differences_in_the_manual(self):
+        def answer(user, script, *options):
+            done = run(*client(user), *options, input=script, check=False)
+            return done.stdout.strip() if done.returncode == 0 else "refused"
+
+        def kills(user, victim):
+            number = connect(self, [*client(victim), "-n"])("SELECT connection_id();")
+            return accepts(user, f"KILL QUERY {number}")
+
+        def dump(user):
+            program = [f"{MYSQL}/mysqldump"] if MYSQL else ["mariadb-dump"]
+            login = [word for word in client(user) if word[:2] in ("-h", "-u", "-p", "-S") or word == "--skip-ssl"]
+            options = ["--no-defaults", *login, "--routines", "--events", "--no-tablespaces", "the_firm"]
+            return run(*program, *options, check=False).stdout
+
+        schema = """DROP DATABASE IF EXISTS the_firm; CREATE DATABASE the_firm; USE the_firm;
+            CREATE TABLE t (n int); CREATE VIEW v AS SELECT n FROM t;
+            CREATE TRIGGER twice BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 2 * NEW.n;
+            CREATE PROCEDURE p() SELECT 43; CREATE FUNCTION f() RETURNS int DETERMINISTIC RETURN 44;
+            CREATE EVENT soon ON SCHEDULE EVERY 1 SECOND DISABLE DO INSERT INTO t VALUES (50)"""
+        # The answers for the fixed user, and for a login whose predecessor has created the schema.
+        cases = [
+            ("USE thexfirm", "refused", "refused"),
+            ("CREATE DATABASE elsewhere", "refused", "refused"),
+            ("SELECT 1 FROM mysql.user", "refused", "refused"),
+            ("GRANT SELECT ON the_firm.* TO weak", "refused", "refused"),
+            ("INSERT INTO t VALUES (4); SELECT * FROM v; CALL p(); SELECT f()", "8\n43\n44", "8\n43\n44"),
+            ("ALTER TABLE t ADD note text; ALTER TABLE t DROP note; LOCK TABLES t WRITE", "", ""),
+            ("ALTER PROCEDURE p COMMENT 'changed'; ALTER EVENT soon ENABLE", "", ""),
+            ("CREATE DEFINER = CURRENT_USER VIEW mine AS SELECT 1", "", ""),
+            ("ALTER VIEW v AS SELECT n FROM t", "", "refused"),
+            ("CREATE OR REPLACE VIEW v AS SELECT n FROM t", "", ""),
+            ("CREATE DEFINER = fixed@'127.0.0.1' VIEW named AS SELECT 1", "", "refused"),
+        ]
+        script = r"""CREATE DATABASE the_firm; CREATE DATABASE thexfirm;
+            CREATE USER fixed@'127.0.0.1' IDENTIFIED BY 'fixed'; GRANT ALL ON `the\_firm`.* TO fixed@'127.0.0.1'"""
+        sql(script)
+        self.addCleanup(sql, "DROP DATABASE the_firm")
+        self.options |= {"admin": "mighty", "database": "the_firm", "user_host": "127.0.0.1"}
+        fixed = SimpleNamespace(username="fixed", value="fixed")
+        for rotates, (earlier, user) in enumerate([(fixed, fixed), (self.rotate(), self.rotate())]):
+            sql(schema, earlier)
+            self.assertEqual((kills(user, user), kills(user, earlier)), (True, not rotates))
+            if rotates:
+                self.must("retire", earlier)
+            for script, *wanted in cases:
+                with self.subTest(rotates=rotates, script=script):
+                    self.assertEqual(answer(user, script, "the_firm"), wanted[rotates])
+            wait_for(lambda: "100" in sql("SELECT n FROM the_firm.t"))
+            self.assertEqual(answer(user, "SELECT 1", "-hlocalhost", "-S/run/my.sock", "--protocol=socket"), "refused")
+            self.assertEqual("RETURN 44" in dump(user), not rotates)
+            whole = dump(None)
+            self.assertEqual(answer(user, whole, "the_firm"), "refused" if rotates else "")
+            run(*client(user), "the_firm", input=without_definers(whole))
+            self.assertEqual(answer(user, "SELECT min(n) FROM v; CALL p(); SELECT f()", "the_firm"), "8\n43\n44")
+            self.assertIn("RETURN 44", dump(user))
+
     @unittest.skipIf(MYSQL or not shutil.which("mariadb-dump"), "needs MariaDB and mariadb-dump")
     def test_a_later_user_restores_a_dump_with_routines_as_the_manual_says(self):
         sql("CREATE DATABASE board")
@@ -208,7 +354,5 @@ class MariaDB(Rotator, Case):
         sql(script, old)
         dump = run("mariadb-dump", "--no-defaults", "-uroot", "-S/run/my.sock", "--routines", "board").stdout
         self.must("retire", old)
-        page = (REPOSITORY / "Sources/Manual/Users/Services/DatabaseBackups.md").read_text()
-        restored = run("sed", "-E", re.search(r"^\$ sed -E '(.*)' restored", page, re.MULTILINE)[1], input=dump).stdout
-        run(*client(new), "board", input=restored)
+        run(*client(new), "board", input=without_definers(dump))
         self.assertEqual(sql("USE board; SELECT n FROM recent; CALL p(); SELECT f()", new), "42\n43\n44")

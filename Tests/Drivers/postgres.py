@@ -2,6 +2,7 @@
 
 import shutil
 import threading
+import time
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -9,13 +10,19 @@ from support import (
     ADMIN_PASSWORD,
     AWAY,
     AWKWARD,
+    GONE,
+    IS_NEW,
     NOT_YET,
+    OUTSIDE,
     REFUSED,
+    REMAKE,
     Case,
     Rotator,
     authority,
     client_certificate,
+    connect,
     run,
+    stand_in,
     start,
     wait_for,
 )
@@ -39,8 +46,8 @@ def accepts(version, port=5432):
     return run(*PSQL, "-p", str(port), "-c", "", env=login(version, "postgres"), check=False).returncode == 0
 
 
-def start_pooler(port, authentication):
-    """Starts PgBouncer in transaction mode, with one connection to the server for each user."""
+def start_pooler(port, authentication, mode="transaction"):
+    """Starts PgBouncer with one connection to the server for each user."""
     Path("pooler.users").write_text(f'"postgres" ""\n"admin" "{ADMIN_PASSWORD.replace(chr(34), 2 * chr(34))}"\n')
     settings = f"""[databases]
 * = host=/run/pg {authentication}
@@ -50,7 +57,7 @@ listen_port = {port}
 unix_socket_dir =
 auth_type = scram-sha-256
 auth_file = /run/pooler.users
-pool_mode = transaction
+pool_mode = {mode}
 default_pool_size = 1
 """
     Path(f"{port}.ini").write_text(settings)
@@ -334,6 +341,93 @@ class Postgres(Rotator, Case):
         self.options |= {"host": "localhost", "database": "guarded"}
         self.refused("valid client certificate", seeds={"ca": authority()})
         self.assertTrue(accepts(self.rotate(seeds={"ca": authority()} | client_certificate())))
+
+    def test_sessions_are_listed_with_their_ages_and_the_administrator_gains_nothing(self):
+        version, other = self.rotate(), self.rotate()
+        self.assertEqual(self.sessions(version), (0, []))
+        began = time.monotonic()
+        busy = connect(self, PSQL, login(version))
+        connect(self, PSQL, login(version) | {"PGHOST": "/run/pg"})
+        connect(self, PSQL, login(version) | {"PGAPPNAME": "conclave"})
+        connect(self, PSQL, login(other))
+        wait_for(lambda: len(self.sessions(version)[1]) == 2)
+        time.sleep(0.5)
+        busy("SELECT pg_sleep(0.3), 1;")
+        active, idle = self.sessions(version)[1]
+        self.assertEqual((active.id, active.address, idle.address), (0, "127.0.0.1", "socket"))
+        self.assertTrue(300 <= active.active <= int(active.begun) - 500, active)
+        self.assertTrue(800 <= idle.active <= 1000 * (time.monotonic() - began), idle)
+        self.assertEqual(sql("SELECT pg_has_role('admin', :'text', 'MEMBER')", text=version.username), "f")
+        self.refused("can't be reached", "sessions", version, code=AWAY, port=9)
+        sql(f"ALTER ROLE {version.username} NOLOGIN")
+        self.assertEqual(self.sessions(version), (0, []))
+        self.must("retire", version)
+        self.assertEqual(self.sessions(version), (0, []))
+
+    def test_a_replication_connection_is_a_session_and_a_parallel_worker_is_not(self):
+        sql("CREATE ROLE source REPLICATION; ALTER ROLE postgres PASSWORD :'text'", text=ADMIN_PASSWORD)
+        self.options |= {"role": "source", "admin": "postgres"}
+        version = self.rotate()
+        connect(self, [*PSQL, "-d", "replication=database"], login(version))("IDENTIFY_SYSTEM;")
+        force = "debug_parallel_query" if int(sql("SHOW server_version_num")) >= 160000 else "force_parallel_mode"
+        start("query.log", *PSQL, "-c", f"SET {force} = on", "-c", "SELECT pg_sleep(999)", env=login(version))
+        wait_for(lambda: sql("SELECT 1 FROM pg_stat_activity WHERE backend_type = 'parallel worker'"))
+        self.assertEqual(len(self.sessions(version)[1]), 2)
+        self.must("retire", version)
+
+    def test_a_try_through_a_pooler_leaves_no_session(self):
+        for port, mode in enumerate(["session", "transaction", "statement"], 6440):
+            with self.subTest(mode):
+                start_pooler(port, "auth_user=postgres", mode)
+                self.options["try_hosts"] = f"127.0.0.1:{port}"
+                version = self.rotate()
+                self.must("check", version)
+                self.assertEqual(self.sessions(version), (0, []))
+                run(*PSQL, "-p", str(port), "-c", "SELECT 1", env=login(version))
+                self.assertEqual(len(self.sessions(version)[1]), 1)
+
+    def test_an_administrator_who_sees_no_sessions_is_told_the_grant(self):
+        sql("CREATE ROLE blind LOGIN PASSWORD :'text'", text=ADMIN_PASSWORD)
+        version = self.rotate()
+        connect(self, PSQL, login(version))("SELECT 1;")
+        result = self.must("sessions", version, admin="blind")
+        self.assertFalse(hasattr(result, "sessions"))
+        sql(result.warning.split(", run ")[1])
+        self.assertEqual(len(self.sessions(version, admin="blind")[1]), 1)
+
+    def test_a_login_that_cannot_be_made_again_keeps_its_refusal(self):
+        gone, changed = self.must(), self.rotate()
+        sql(f"ALTER ROLE {changed.username} PASSWORD 'other'")
+        self.refused("making it again failed", "check", gone, code=GONE, admin="weak", variables=REMAKE)
+        self.refused("making it again failed", "check", changed, code=REFUSED, admin="weak", variables=REMAKE)
+        self.must("check", changed, variables=REMAKE)
+        self.assertTrue(accepts(changed))
+
+    def test_logins_that_no_driver_has_made_are_listed(self):
+        sql('CREATE ROLE "Ledger" ADMIN admin')
+        version = self.rotate()
+        before = self.others(version)
+        self.assertEqual(before & {"postgres", "weak", "admin", "app", version.username}, {"postgres", "weak"})
+        self.assertFalse(hasattr(self.must("check", version), "others"))
+        self.rotate(role="Ledger")
+        self.rotate(role=None, seeds={"role": "Ledger"})
+        posing = {"evil": "IN ROLE app", "login": "IN ROLE app", "app": "", "ledger": 'SUPERUSER IN ROLE "Ledger"'}
+        for stem, clause in posing.items():
+            role = '"Ledger"' if stem == "ledger" else "app"
+            name = f"{stem}_abcdefghijkl"
+            sql(f"CREATE ROLE {name} LOGIN {clause}; ALTER ROLE {name} SET role = {role}")
+        sql('CREATE ROLE :"text" LOGIN', text="two\nlines|")
+        self.assertEqual(self.others(version) - before, {f"{stem}_abcdefghijkl" for stem in posing} | {"two\\nlines|"})
+        self.assertEqual(self.others(SimpleNamespace(value="by-hand")), self.others(version))
+
+    def test_each_host_of_a_list_needs_the_choice_of_tls(self):
+        self.refused(f"{OUTSIDE} is outside", host=f"/run/pg,{OUTSIDE}", variables=IS_NEW)
+
+    def test_a_server_that_wants_a_plain_password_gets_none(self):
+        script = """#!/bin/sh
+            [ "$1" != --version ] || exec echo "psql (PostgreSQL) 17.2"
+            echo 'ERROR:  {"error":"Neon only supports being given plaintext passwords"}' >&2; exit 3"""
+        self.refused("sends only hashed ones", "prepare", self.must(), variables=stand_in("psql", script))
 
     def test_a_seed_is_in_no_handle(self):
         sql('CREATE ROLE "Hidden_Name" ADMIN admin')

@@ -7,7 +7,10 @@ from support import (
     ADMIN_PASSWORD,
     AWAY,
     AWKWARD,
+    GONE,
+    LISTS_OTHERS,
     REFUSED,
+    REMAKE,
     Case,
     Rotator,
     authority,
@@ -249,12 +252,51 @@ class Redis(Rotator, Case):
         version = self.rotate(user="mixed")
         self.assertEqual(self.must("check", version, user="mixed").handles.strip(), version.handle)
         self.must("check", SimpleNamespace(value="by-hand"), user="mixed")
+        self.assertIn("still accepts a password for mixed", self.must("check", version, user="mixed").warning)
+
+    def test_a_seed_that_is_the_users_own_password_is_named_and_the_remedy_ends_it(self):
+        host, file = "127.0.8.1", Path("/run/known.conf")
+        known = SimpleNamespace(username="default", value="Everybody-knows-this")
+        file.write_text(f"requirepass {known.value}\n")
+        server = serve(host, file)
+        self.options, self.seeds = {"host": host}, {"password": known.value}
+        old = self.rotate()
+        warning = self.must("check", old).warning
+        self.assertRegex(warning, "still accepts the seed.*admin=USER.*ACL SETUSER default <PASSWORD")
+        self.assertNotIn(known.value, warning)
+        for words in [("ACL", "SETUSER", "conclave", "on", ">Its-own-one", *RIGHTS), ("CONFIG", "REWRITE")]:
+            ask("-a", known.value, *words, host=host)
+        own = {"admin": "conclave", "seeds": {"password": "Its-own-one"}}
+        new = self.rotate(**own)
+        self.must("retire", old, valid=[new])
+        ask("-a", known.value, "ACL", "SETUSER", "default", f"<{known.value}", host=host)
+        last = self.rotate(**own)
+        server.kill()
+        server.wait()
+        serve(host, file)
+        self.assertEqual([accepts(each, host) for each in [known, old, last]], [False, False, True])
+        self.assertFalse(hasattr(self.must("check", self.rotate(**own), **own), "warning"))
+
+    def test_a_password_that_cannot_be_added_again_stays_gone(self):
+        ask("ACL", "SETUSER", "reader", "on", f">{ADMIN_PASSWORD}", *RIGHTS[:2])
+        self.refused("+acl|setuser", "check", self.must(), code=GONE, admin="reader", variables=REMAKE)
+
+    def test_the_other_users_that_are_on_are_listed_and_sessions_are_not(self):
+        version = self.rotate()
+        before = self.others(version)
+        self.assertEqual(before & {"default", "admin", "app"}, {"default"})
+        for name, flag in [('odd",\\', "on"), ("café", "on"), ("asleep", "off")]:
+            ask("ACL", "SETUSER", name, flag)
+        self.assertEqual(self.others(version) - before, {'odd",\\', r"caf\xc3\xa9"})
+        ask("ACL", "SETUSER", "narrow", "on", f">{ADMIN_PASSWORD}", *RIGHTS[:2])
+        self.assertFalse(hasattr(self.must("check", version, admin="narrow", variables=LISTS_OTHERS), "others"))
+        self.assertEqual(vars(self.must("sessions", version, port=9)), {"code": 0, "value": "", "errors": ""})
 
     def test_servers_may_have_ports_of_their_own_and_demand_a_client_certificate(self):
         authority("client")
         tls = "--tls-port 6381 --tls-cert-file server.crt --tls-key-file server.key --tls-ca-cert-file client.crt"
         serve("127.0.0.7", *tls.split())
         self.options |= {"host": "localhost:6380, 127.0.0.7:6381", "save": "false"}
-        self.refused("127.0.0.7 can't be reached", code=AWAY, seeds={"ca": authority()})
+        self.refused("127.0.0.7:6381 can't be reached", code=AWAY, seeds={"ca": authority()})
         version = self.rotate(seeds={"ca": authority()} | client_certificate())
         self.assertTrue(accepts(version) and accepts(version, "127.0.0.7"))

@@ -16,6 +16,9 @@ GONE, AWAY, NOT_YET, REFUSED, SEED_REFUSED = 67, 69, 75, 77, 78
 # Every character that means something to a shell, to SQL, to a client or in its option file.
 AWKWARD = "a'\u0301b\"c`d\\! e;#$(f)%:g\\"
 ADMIN_PASSWORD = "Adm1n-" + AWKWARD
+IS_NEW, REMAKE, LISTS_OTHERS = ({f"CONCLAVE_{name}": "yes"} for name in ["IS_NEW", "REMAKE", "LISTS_OTHERS"])
+# No route leads there from the tests' namespace.
+OUTSIDE = "192.0.2.9"
 
 
 def run(*words, check=True, **options):
@@ -39,6 +42,19 @@ def start(log, *words, **options):
     unittest.addModuleCleanup(process.wait)
     unittest.addModuleCleanup(process.kill)
     return process
+
+
+def connect(case, words, environment=None):
+    """Starts a client that stays until the test ends, and returns a function that has it answer one statement."""
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
+    process = case.enterContext(subprocess.Popen(words, env=environment, text=True, **pipes))
+    case.addCleanup(process.kill)
+
+    def ask(statement):
+        print(statement, file=process.stdin, flush=True)
+        return process.stdout.readline().strip()
+
+    return ask
 
 
 @functools.cache
@@ -155,6 +171,18 @@ class Case(unittest.TestCase):
         self.must("prepare", version, **changes)
         return version
 
+    def sessions(self, version, **changes):
+        """The counter, and for each session its ID, its two ages and its address."""
+        counter, *lines = self.must("sessions", version, **changes).sessions.splitlines()
+        rows = [line.split(" ") for line in lines]
+        return int(counter), [
+            SimpleNamespace(id=int(number), begun=begun, active=int(active), address=address)
+            for number, begun, active, address in rows
+        ]
+
+    def others(self, version, **changes):
+        return set(self.must("check", version, variables=LISTS_OTHERS, **changes).others.splitlines())
+
 
 class Rotator:
     """What holds for every database. `accepts` tries a version's login, and `statements` is the server's record."""
@@ -198,6 +226,35 @@ class Rotator:
         self.must("retire", new)
         self.must("check", new, valid=[old, new], remake="true")
         self.assertTrue(self.accepts(old) and self.accepts(new))
+
+    def test_a_check_before_a_rollback_makes_only_the_checked_login_again(self):
+        old, new = self.rotate(), self.rotate()
+        self.must("retire", old)
+        self.must("retire", new)
+        self.refused("can't be reached", "check", old, code=AWAY, port=9, variables=REMAKE)
+        self.must("check", old, valid=[old, new], variables=REMAKE)
+        self.assertEqual((self.accepts(old), self.accepts(new)), (True, False))
+
+    def test_a_new_secret_must_choose_tls_for_a_server_outside(self):
+        self.options["tls"] = None
+        errors = self.refused("--driver-opt tls=true", host=OUTSIDE, variables=IS_NEW).errors
+        self.assertRegex(errors, f"(?s)^{OUTSIDE} is outside.*--seed ca=.*tls=false")
+        self.refused("the seed host", host=None, seeds={"host": OUTSIDE}, variables=IS_NEW)
+        # With the wrong password, a server that was asked would answer first.
+        second = {"host" if self.driver == "redis" else "try_hosts": f"127.0.0.1,{OUTSIDE}:7"}
+        self.refused("tls=true", seeds={"password": "not-the-one"}, variables=IS_NEW, **second)
+        self.refused("no address is known", code=AWAY, host="absent.invalid", variables=IS_NEW)
+        self.refused("can't be reached", code=AWAY, host=OUTSIDE)
+        for choice in [{"tls": "false"}, {"tls": "true"}, {"seeds": {"ca": authority()}}]:
+            self.refused("can't be reached", code=AWAY, host=OUTSIDE, variables=IS_NEW, **choice)
+
+    def test_a_new_secret_needs_no_tls_for_a_service_or_this_host(self):
+        self.options["tls"] = None
+        self.must(host="localhost", variables=IS_NEW)
+        self.must(host="db", variables=IS_NEW | {"CONCLAVE_SERVICES": "db="})
+        run("ip", "address", "replace", "192.0.2.1/32", "dev", "lo")
+        for host in ["192.0.2.1", "::ffff:192.0.2.1", "::1", "/run/absent"]:
+            self.refused("can't be reached", code=AWAY, host=host, port=9, variables=IS_NEW)
 
     def test_a_seed_may_come_from_an_editor(self):
         self.must(seeds={"password": f"\ufeff{ADMIN_PASSWORD}\r\n"})

@@ -37,7 +37,7 @@ struct Main {
         let paragraphs = ["\(driver.summary)."] + driver.kind.values + driver.kind.settings.map(\.help)
         return Command(
             driver.name, driver.summary, discussion: paragraphs.joined(separator: "\n\n"),
-            arguments: [Argument("obtain|prepare|retire|check")], action: .drive(driver.kind))
+            arguments: [Argument("obtain|prepare|retire|check|sessions")], action: .drive(driver.kind))
     }
 
     static func main() {
@@ -96,6 +96,7 @@ struct Main {
             case "prepare": try kind.init(run).prepare()
             case "retire": try kind.init(run).retire()
             case "check": try checkCredential(kind, run)
+            case "sessions": try (kind as? any UserRotator.Type)?.init(run).reportSessions()
             default: throw parsed.failure("unknown step \(parsed.arguments[0].printable)")
             }
             return ""

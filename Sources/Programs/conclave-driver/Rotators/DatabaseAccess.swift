@@ -55,7 +55,8 @@ struct DatabaseAccess {
                 """
                 With true, the certificate must come from the authority in ca or ca-file, or else from one that the \
                 system trusts; false turns TLS off. \
-                Giving ca, ca-file or cert implies true. With none of these settings, the client's default \
+                Giving ca, ca-file or cert implies true. A new secret needs one of these settings, unless its server is a \
+                service of the cluster or runs on the leader's host. With none of them, the client's default \
                 applies, and the server is not verified.
                 """),
         ] + Setting.authority + Setting.clientCertificate
@@ -86,6 +87,32 @@ struct DatabaseAccess {
     func checkHostIsAllowed() throws(Failure) {
         for name in host.split(separator: ",", omittingEmptySubsequences: false) {
             try LoopbackGuard.checkHost(name.trimmingPrefix(" "))
+        }
+    }
+
+    /// Without verified TLS, whoever is on the way to a server can pose as that server, and learn the administrator's
+    /// password. So a new secret must choose, before any password is sent. An existing one keeps working as it did.
+    ///
+    /// - Parameter lists: the settings that name servers.
+    func checkTLSIsChosen(in run: DriverRun, for product: String, lists: [String]) throws(Failure) {
+        guard run.isNew, case .standard = tls else { return }
+        for setting in lists {
+            for server in try servers(in: run[setting]) where DriverRun.addresses(ofService: server.host) == nil {
+                try server.checkHostIsAllowed()
+                // PostgreSQL's client takes a name with an @ as an abstract socket.
+                guard !server.isSocket, !server.host.hasPrefix("@") else { continue }
+                let name = run.quotable(setting) == nil ? "a server of the seed \(setting)" : server.host
+                let addresses = HostAddress.resolve(server.host)
+                guard !addresses.isEmpty else {
+                    throw server.unreachable(product, why: "no address is known for \(name)")
+                }
+                guard !addresses.allSatisfy(\.isOfThisHost) else { continue }
+                throw Failure(
+                    "\(name) is outside the cluster and this host, so the driver needs the setting tls",
+                    why: "without verified TLS, anyone on the way could pose as \(product) and learn its passwords",
+                    try: "add --driver-opt tls=true, with --seed ca=SECRET for a private authority; "
+                        + "or, on a network that you trust, --driver-opt tls=false")
+            }
         }
     }
 

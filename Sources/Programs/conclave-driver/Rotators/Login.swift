@@ -36,6 +36,16 @@ struct Login {
     /// Matches the names of `newName`, as a regular expression of SQL.
     static func pattern(after word: String?) -> String { "^\(stem(after: word))[a-z0-9]{\(suffixLength)}$" }
 
+    /// Whether a driver could have invented a name for the role or database `word`.
+    ///
+    /// - Parameter setting: the one with the run's own role or database. For that word only the run's own stem counts,
+    ///   because `check` reports only such names as handles, and a name with the other stem would be in neither list.
+    static func isInvented(_ name: String, after word: String, setting: String, of run: DriverRun) -> Bool {
+        let words = word == run[setting] ? [run.quotable(setting)] : [word, nil]
+        return name.suffix(suffixLength).allSatisfy(smallCharacters.contains)
+            && words.contains { name.dropLast(suffixLength) == stem(after: $0) }
+    }
+
     /// The name in a run's handle. A rotator changes only users whose names it could have invented.
     static func inventedName(in run: DriverRun, handle: String? = nil) throws(Failure) -> String {
         let handle = handle ?? run.handle

@@ -41,7 +41,7 @@ struct MariaDBRotator: UserRotator {
 
     let run: DriverRun
     let access: DatabaseAccess
-    private let client: MariaDBClient
+    let client: MariaDBClient
     private let privileges: String
     private let databases: [String]
 
@@ -64,6 +64,7 @@ struct MariaDBRotator: UserRotator {
         databases = [run["database"]] + others
         access = try DatabaseAccess(run)
         client = try MariaDBClient(access, prefersMySQL: run.driver == "mysql")
+        try access.checkTLSIsChosen(in: run, for: client.product, lists: ["host", "try-hosts"])
     }
 
     func obtain() throws(Failure) -> [UInt8] {
@@ -83,11 +84,7 @@ struct MariaDBRotator: UserRotator {
             \(Self.readOnlyQuery)
             """)
         try checkWritable(rows)
-        let held = rows.flatMap { row in
-            row.firstRange(of: " ON *.* TO ").map {
-                row[..<$0.lowerBound].trimmingPrefix("GRANT").split(separator: ",")
-            } ?? []
-        }.map { String($0.trimmingPrefix(" ")) }
+        let held = Self.globalPrivileges(in: rows)
         let isMariaDB = rows.first?.contains("MariaDB") == true
         // In MySQL, SUPER closes connections too.
         let kill = isMariaDB ? ["CONNECTION ADMIN"] : held.contains("SUPER") ? [] : ["CONNECTION_ADMIN"]
@@ -100,6 +97,9 @@ struct MariaDBRotator: UserRotator {
                 "the administrator may not \(mayCreate ? "close other users'" : "create users and close their") connections",
                 try: "GRANT \(missing.joined(separator: ", ")) ON *.* TO \(MariaDBClient.identifier(run["admin"]))"
                     + (mayCreate ? "; or leave old connections open with --driver-opt end-connections=false" : ""))
+        }
+        if let grant = try missingGrantForSessions(in: rows) {
+            try run.report(.warning, LoginSessions.warning(grant: grant))
         }
         guard run.isOn("require-databases"),
             let absent = databases.first(where: { !rows.contains("found \(Hex.text($0.utf8))") })
@@ -171,14 +171,12 @@ struct MariaDBRotator: UserRotator {
 
     func listLogins(with present: String) throws(Failure) -> [String] {
         let pattern = Login.pattern(after: run.quotable("database"))
-        let filter = "WHERE (user REGEXP '\(pattern)' OR user = '\(present)')"
-        let isMariaDB = try client.runScript("SELECT version();").first?.contains("MariaDB") == true
-        let query =
-            isMariaDB
-            ? "SELECT user FROM mysql.global_priv \(filter) AND coalesce(json_value(priv, '$.account_locked'), 0) IN (0, 'false');"
-            : "SELECT user FROM mysql.user \(filter) AND account_locked = 'N';"
+        let query = "SELECT user FROM \(try unlockedAccounts()) AND (user REGEXP '\(pattern)' OR user = '\(present)');"
         // An administrator need not see the table of users. Then only a login attempt shows whether the user works.
-        return (try? client.runScript(query)) ?? [present]
+        do { return try client.runScript(query) } catch {
+            guard error.exit != .away else { throw error }
+            return [present]
+        }
     }
 
     /// A user's privileges come from the driver's options, and new options make a new user.
@@ -207,7 +205,7 @@ struct MariaDBRotator: UserRotator {
         let connections = try client.runScript(
             """
             ALTER USER IF EXISTS \(account(name)) ACCOUNT LOCK;
-            SELECT id FROM information_schema.processlist WHERE user = '\(name)';
+            SELECT id \(Self.connections(of: name));
             """
         ).compactMap { UInt64($0) }
         if run.isOn("end-connections"), !connections.isEmpty {

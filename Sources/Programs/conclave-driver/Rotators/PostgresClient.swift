@@ -4,6 +4,8 @@ struct PostgresClient {
     private let access: DatabaseAccess
     private let database: String
 
+    /// The name by which the driver knows its own sessions.
+    static let applicationName = "conclave"
     /// The errors of a server or a pooler that temporarily accepts no logins at all.
     private static let absences = [
         "the database system is", "too many clients", "too many connections", "connection slots",
@@ -37,7 +39,15 @@ struct PostgresClient {
     }
 
     /// Logs in, and runs a statement: a pooler connects to its server only for that.
-    func tryLogin(_ login: Login) throws(Failure) { _ = try run("SELECT 1;", variables(login, database), "") }
+    ///
+    /// A pooler would keep that connection and reset its name, and it would then look like an application's session. So the
+    /// client leaves within a transaction, which makes PgBouncer close the connection.
+    func tryLogin(_ login: Login) throws(Failure) {
+        do { _ = try run("BEGIN; SELECT 1;", variables(login, database), "") } catch {
+            // In this mode, PgBouncer objects only after the server has answered, and closes the connection too.
+            guard error.why.contains("in statement pooling mode") else { throw error }
+        }
+    }
 
     private func run(_ script: String, _ variables: [String], _ answers: String) throws(Failure) -> [String] {
         let path = DriverRun.temporaryPath("script")
@@ -68,7 +78,7 @@ struct PostgresClient {
         let certificate = access.clientCertificate.map { ["PGSSLCERT=\($0.certificate)", "PGSSLKEY=\($0.key)"] } ?? []
         return tls + certificate + [
             "PGHOST=\(access.host)", "PGPORT=\(access.port)", "PGDATABASE=\(database)", "PGUSER=\(login.name)",
-            "PGPASSWORD=\(login.password)", "PGCLIENTENCODING=UTF8", "PGAPPNAME=conclave",
+            "PGPASSWORD=\(login.password)", "PGCLIENTENCODING=UTF8", "PGAPPNAME=\(Self.applicationName)",
             "PGCONNECT_TIMEOUT=\(ClientProgram.connectSeconds)",
         ]
     }

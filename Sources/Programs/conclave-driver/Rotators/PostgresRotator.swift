@@ -30,7 +30,7 @@ struct PostgresRotator: UserRotator {
     let product = "PostgreSQL"
     let run: DriverRun
     let access: DatabaseAccess
-    private let client: PostgresClient
+    let client: PostgresClient
     /// The permanent role, as an identifier and as a literal.
     private let role: String
     private let roleText: String
@@ -41,6 +41,7 @@ struct PostgresRotator: UserRotator {
         client = try PostgresClient(access, database: run["database"])
         role = PostgresClient.identifier(run["role"])
         roleText = PostgresClient.literal(run["role"])
+        try access.checkTLSIsChosen(in: run, for: product, lists: ["host", "try-hosts"])
     }
 
     func obtain() throws(Failure) -> [UInt8] {
@@ -152,8 +153,7 @@ struct PostgresRotator: UserRotator {
     func makeLogin(_ login: Login) throws(Failure) {
         let name = PostgresClient.identifier(login.name)
         // \password sends only a verifier, so no statement that the server may log has the password.
-        try client.runScript(
-            """
+        let script = """
             SET LOCAL application_name = '\(Self.sessionName(making: login.name))';
             SELECT 'CREATE ROLE \(name)' WHERE to_regrole('\(name)') IS NULL \\gexec
             ALTER ROLE \(name) LOGIN VALID UNTIL 'infinity';
@@ -161,7 +161,13 @@ struct PostgresRotator: UserRotator {
             ALTER ROLE \(name) SET role = \(roleText);
             \\password \(name)
             \(copyingRole(to: login.name))
-            """, answers: "\(login.password)\n\(login.password)\n")
+            """
+        do { try client.runScript(script, answers: "\(login.password)\n\(login.password)\n") } catch {
+            guard error.exit == nil, error.why.contains("plaintext password") else { throw error }
+            throw Failure(
+                "PostgreSQL takes only plain passwords, and the driver sends only hashed ones, which no log can reveal",
+                why: error.why, try: "change this password at the provider, and store it with conclave secret update")
+        }
     }
 
     private static func sessionName(making login: String) -> String { "conclave \(login)" }

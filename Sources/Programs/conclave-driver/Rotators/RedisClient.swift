@@ -2,7 +2,10 @@ import DriverContract
 
 /// Commands for one Redis server, through redis-cli, as the administrator.
 struct RedisClient {
-    let host: String
+    static let defaultPort = "6379"
+
+    /// The server's host, for messages; with its port, unless that is the default.
+    let name: String
     /// Whether the server is a task of the cluster.
     let isTask: Bool
     private let access: DatabaseAccess
@@ -18,7 +21,9 @@ struct RedisClient {
     init(_ access: DatabaseAccess, address: String?, passwords: [String]) throws(Failure) {
         try access.checkHostIsAllowed()
         self.access = access
-        host = access.host
+        let host = access.host
+        let needsPort = !access.isSocket && access.port != Self.defaultPort
+        name = needsPort ? "\(host.contains(":") ? "[\(host)]" : host):\(access.port)" : host
         isTask = address != nil
         program = try ClientProgram(of: "redis")
         arguments = access.isSocket ? ["-s", host] : ["-h", address ?? host, "-p", access.port]
@@ -37,7 +42,7 @@ struct RedisClient {
             }
         }
         throw Failure(
-            "Redis at \(host) accepts none of the secret's passwords",
+            "Redis at \(name) accepts none of the secret's passwords",
             try: isTask
                 ? "make its command take --requirepass from this secret, and restart it with conclave service update --force; "
                     + "that loses the data that it has not saved" : DatabaseAccess.loginAdvice, exit: .refused)
@@ -85,23 +90,25 @@ struct RedisClient {
         if result.errors.contains("AUTH failed") || error?.hasPrefix("NOAUTH") == true {
             let why = result.errors.lines.first ?? error ?? ""
             throw Failure(
-                "Redis at \(host) refused the administrator's login", why: why, try: DatabaseAccess.loginAdvice
+                "Redis at \(name) refused the administrator's login", why: why, try: DatabaseAccess.loginAdvice
             ).ofOwnLogin
         }
         // With its commands on standard input, redis-cli exits with 0 whatever happens. An empty list is an empty line.
         guard !answer.isEmpty || !result.output.isEmpty && result.errors.isEmpty, result.exitCode == 0,
             error?.hasPrefix("LOADING") != true
         else {
-            throw access.unreachable("Redis at \(host)", why: error ?? result.errors.lines.first ?? "")
+            throw access.unreachable("Redis at \(name)", why: error ?? result.errors.lines.first ?? "")
         }
         guard let error else { return lines }
         let command = words.prefix(2)
         throw Failure(
-            "Redis at \(host) refused \(command.joined(separator: " "))", why: error,
+            "Redis at \(name) refused \(command.joined(separator: " "))", why: error,
             try: error.hasPrefix("NOPERM")
                 ? "give the administrator +\(command.joined(separator: "|").lowercased())" : "")
     }
 
     /// Whether the server is on this host, so that the paths which it names are this host's.
-    var isLocal: Bool { !isTask && (access.isSocket || host.hasPrefix("127.") || ["localhost", "::1"].contains(host)) }
+    var isLocal: Bool {
+        !isTask && (access.isSocket || access.host.hasPrefix("127.") || ["localhost", "::1"].contains(access.host))
+    }
 }

@@ -15,7 +15,7 @@ extension RedisRotator {
                 if link.password.map(isRetiring) == true { links.append(link) }
             } else if servers.count > 1, try findUser(at: server).mayReplicate {
                 throw Failure(
-                    "the driver can't read masterauth at \(server.host)",
+                    "the driver can't read masterauth at \(server.name)",
                     why: "a replica may log in with this password",
                     try: "give the administrator +config|get +config|set +info")
             }
@@ -27,7 +27,7 @@ extension RedisRotator {
         }
         guard let successor else {
             throw Failure(
-                "Redis at \(first.server.host) logs in to its primary with this password",
+                "Redis at \(first.server.name) logs in to its primary with this password",
                 why: "no other one works at all servers", try: "rotate the secret again")
         }
         for link in links { try changeLogin(of: link, to: successor) }
@@ -51,7 +51,7 @@ extension RedisRotator {
                 try changeLogin(of: link, to: present)
             } else if link.isCutOff {
                 warnings.append(
-                    "the replica at \(link.server.host) has no link to its primary, and serves old data; its log says why"
+                    "the replica at \(link.server.name) has no link to its primary, and serves old data; its log says why"
                 )
             }
         }

@@ -34,7 +34,7 @@ struct RedisRotator: Driver {
                 "The default is true for a server that need not save its users."),
         ]
         + DatabaseAccess.settings(
-            port: "6379", admin: "default",
+            port: RedisClient.defaultPort, admin: "default",
             hostNote: "Redis does not replicate its users, so list every replica, as HOST[:PORT],…")
 
     let run: DriverRun
@@ -50,6 +50,7 @@ struct RedisRotator: Driver {
         let access = try DatabaseAccess(run, takesPorts: true)
         let listed = try access.servers(in: access.host)
         guard !listed.isEmpty else { throw Failure("host names no server") }
+        try access.checkTLSIsChosen(in: run, for: "Redis", lists: ["host"])
         // A server that starts with the secret as its --requirepass has no other password.
         let passwords =
             access.admin.password.isEmpty && access.admin.name == user ? try run.validVersions().map(\.value) : []
@@ -98,6 +99,7 @@ struct RedisRotator: Driver {
 
     /// Compares hashes, and so tries no login that could be wrong.
     func check() throws(Failure) {
+        try run.reportOtherLogins(listOtherLogins)
         guard !run.handle.isEmpty else { return }
         let password = try Login.readPassword()
         let present = RedisPassword.hash(password.utf8)
@@ -110,17 +112,12 @@ struct RedisRotator: Driver {
             let account = try findUser(at: server)
             handles.formUnion(account.hashes.filter(RedisPassword.isMarked).map(RedisPassword.handle))
             guard account.flags.contains("on") else {
-                throw Failure("Redis at \(server.host) has no user \(user) that is switched on", exit: .gone)
+                throw Failure("Redis at \(server.name) has no user \(user) that is switched on", exit: .gone)
             }
             if let warning = firstPasswordWarning(among: account.hashes, at: server) { warnings.append(warning) }
             let missing = Set(valid + [present]).subtracting(account.hashes).sorted()
             guard !missing.isEmpty, !account.flags.contains("nopass") else { continue }
-            if run["remake"].isEmpty ? !mustSave(server) : run.isOn("remake") {
-                for hash in missing { try server.send("ACL", "SETUSER", user, "#" + hash) }
-                try saveUsers(at: server)
-            } else if missing.contains(present) {
-                throw Failure("the user \(user) of Redis at \(server.host) has lost the password", exit: .gone)
-            }
+            try restore(missing, needing: present, at: server)
         }
         // A check has one warning, and stale data is the more urgent.
         let cutOff = try checkReplication(with: password, valid: valid + [present])
@@ -128,12 +125,43 @@ struct RedisRotator: Driver {
         try run.report(.handles, handles.sorted().joined(separator: "\n"))
     }
 
-    /// A task that started before its secret had the driver keeps that password, which the driver may not remove.
+    /// Adds the hashes that a server has lost, as far as the driver may.
+    ///
+    /// - Throws: with `gone` if the server still lacks `present`, the hash of the checked password.
+    private func restore(_ missing: [String], needing present: String, at server: RedisClient) throws(Failure) {
+        let loss = Failure("the user \(user) of Redis at \(server.name) has lost the password", exit: .gone)
+        let lacksPresent = missing.contains(present)
+        let restoresAll = run["remake"].isEmpty ? !mustSave(server) : run.isOn("remake")
+        guard restoresAll || lacksPresent else { return }
+        guard restoresAll || run.mustRemake else { throw loss }
+        do throws(Failure) {
+            for hash in restoresAll ? missing : [present] { try server.send("ACL", "SETUSER", user, "#" + hash) }
+            try saveUsers(at: server)
+        } catch  where lacksPresent && run.mustRemake {
+            throw loss.despiteRemaking(error)
+        }
+    }
+
+    /// The driver removes no password that it did not add, since it can't know who needs that one.
     private func firstPasswordWarning(among hashes: [String], at server: RedisClient) -> String? {
-        guard server.isTask, sharesLogin, !hashes.allSatisfy(RedisPassword.isMarked) else { return nil }
-        return
-            "Redis at \(server.host) still accepts a password from before the driver; to remove it, restart its clients from "
-            + "that time and then Redis, each with conclave service update --force"
+        let foreign = hashes.filter { !RedisPassword.isMarked(hash: $0) }
+        guard !foreign.isEmpty else { return nil }
+        let start = "Redis at \(server.name) still accepts"
+        guard !server.isTask else {
+            // A task that started before its secret had the driver keeps that password until it restarts.
+            guard sharesLogin else { return nil }
+            return
+                "\(start) a password from before the driver; to remove it, restart its clients from that time and then "
+                + "Redis, each with conclave service update --force"
+        }
+        let removal = "run ACL SETUSER \(user) <PASSWORD at the server, and rotate to save that"
+        guard run["admin"] == user, foreign.contains(RedisPassword.hash(run["password"].utf8)) else {
+            return "\(start) a password for \(user) that the driver did not add, and so never removes; "
+                + "once no client needs it, \(removal)"
+        }
+        return "\(start) the seed as a password for \(user), because the driver logs in with it; to end it, give the "
+            + "driver a user of its own with --driver-opt admin=USER and a new seed, and once the earlier versions are "
+            + "retired, \(removal)"
     }
 
     // MARK: - The user
@@ -153,12 +181,12 @@ struct RedisRotator: Driver {
         let flags = try findUser(at: server).flags
         guard flags.contains("on") else {
             throw Failure(
-                "Redis at \(server.host) has no user \(user) that is switched on",
+                "Redis at \(server.name) has no user \(user) that is switched on",
                 try: "ACL SETUSER \(user.doubleQuoted) on, with its rights, such as ~* +@all -@admin")
         }
         guard !flags.contains("nopass") else {
             throw Failure(
-                "the user \(user) of Redis at \(server.host) needs no password",
+                "the user \(user) of Redis at \(server.name) needs no password",
                 why: "its first password would lock out all of its current clients",
                 try: "name another with --driver-opt user=NAME, or give this one a password first")
         }
@@ -189,7 +217,7 @@ struct RedisRotator: Driver {
             }
         } catch  where error.exit != .away {
             throw Failure(
-                "Redis at \(server.host) can't save its users, so a restart would bring old passwords back",
+                "Redis at \(server.name) can't save its users, so a restart would bring old passwords back",
                 why: error.why,
                 try: error.advice.isEmpty
                     ? "give it an aclfile that it can write, or add --driver-opt save=false" : error.advice)

@@ -12,6 +12,10 @@ protocol UserRotator: Driver {
     func tryLogin(_ login: Login, at server: DatabaseAccess) throws(Failure)
     /// The users who may log in, and whose names the driver could have invented; with `present`, if that one may.
     func listLogins(with present: String) throws(Failure) -> [String]
+    /// The accounts that may log in and that no driver has made, without the administrator.
+    func listOtherLogins() throws(Failure) -> [String]
+    /// The sessions that clients other than the driver have opened with a login; none, if it can no longer log in.
+    func listSessions(of login: String) throws(Failure) -> LoginSessions
     /// Gives a user what has changed, since it was created, in the account that it stands for.
     func refreshLogin(named name: String) throws(Failure)
 }
@@ -34,9 +38,11 @@ extension UserRotator {
         }
     }
 
+    func reportSessions() throws(Failure) { try listSessions(of: Login.inventedName(in: run)).report(to: run) }
+
     func check() throws(Failure) {
         // A value from before the secret had this driver has no login that the driver created.
-        guard !run.handle.isEmpty else { return }
+        guard !run.handle.isEmpty else { return try run.reportOtherLogins(listOtherLogins) }
         let login = Login(name: try Login.inventedName(in: run), password: try Login.readPassword())
         // The administrator asks first, so that a login which is gone costs no wrong attempt.
         let logins: [String]
@@ -45,15 +51,14 @@ extension UserRotator {
             throw error
         }
         try run.report(.handles, logins.joined(separator: "\n"))
+        try run.reportOtherLogins(listOtherLogins)
         do throws(Failure) {
             guard logins.contains(login.name) else {
                 throw Failure("\(product) no longer has its user, or does not let it log in", exit: .gone)
             }
             try tryCurrentLogin(login)
-        } catch  where error.exit != .away && run.isOn("remake") {
-            for version in try run.validVersions() where !version.handle.isEmpty {
-                try makeLogin(Login(name: Login.inventedName(in: run, handle: version.handle), password: version.value))
-            }
+        } catch let refusal where refusal.exit != .away && (run.isOn("remake") || run.mustRemake) {
+            do { try remake(login) } catch { throw run.mustRemake ? refusal.despiteRemaking(error) : error }
             try tryCurrentLogin(login)
         }
         do throws(Failure) {
@@ -62,6 +67,15 @@ extension UserRotator {
             }
         } catch  where error.exit != .away {
             try run.report(.warning, "a login lacks the latest settings of its role: \(error.why)")
+        }
+    }
+
+    /// Makes the checked login again. With the setting `remake`, so are the other valid ones, which a restore loses too.
+    private func remake(_ login: Login) throws(Failure) {
+        try makeLogin(login)
+        guard run.isOn("remake") else { return }
+        for version in try run.validVersions() where !["", login.name].contains(version.handle) {
+            try makeLogin(Login(name: Login.inventedName(in: run, handle: version.handle), password: version.value))
         }
     }
 

@@ -6,13 +6,17 @@ import Text
 /// The inputs that the leader gives to one run, and the files for its results. All of its folders are in memory.
 struct DriverRun {
     /// The files of `$CONCLAVE_OUTPUT`.
-    enum Detail: String { case handle, kind, expires, refresh, warning, handles, renew, rest, roots }
+    enum Detail: String { case handle, kind, expires, refresh, warning, handles, renew, rest, roots, sessions, others }
 
     let driver: String
     let handle = variable("CONCLAVE_HANDLE")
     let hasSchedule = !["", "expiry"].contains(variable("CONCLAVE_SCHEDULE"))
     /// Whether a deployer has set the driver, so that a firewall keeps it off the cluster's hosts.
     let avoidsHosts = !variable(StoreContract.avoidsHosts).isEmpty
+    /// Whether the secret has no version from this driver yet.
+    let isNew = !variable(StoreContract.isNew).isEmpty
+    /// Whether `check` is to make a lost login again, whatever the setting `remake` says: a rollback needs that login.
+    let mustRemake = variable("CONCLAVE_REMAKE") == "yes"
     /// The fields that are requested in addition to the main value.
     let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
     /// Those of `fields` that the source may lack.
@@ -186,5 +190,20 @@ extension DriverRun {
 
     func report(_ detail: Detail, _ text: String) throws(Failure) {
         try Files.writeText(text, at: "\(Self.variable("CONCLAVE_OUTPUT"))/\(detail.rawValue)")
+    }
+
+    func report(_ detail: Detail, lines: [String]) throws(Failure) {
+        try report(detail, lines.map { $0.printable + "\n" }.joined())
+    }
+
+    /// Reports the server's logins that no driver has made, if the leader asks for them and the administrator may list them.
+    func reportOtherLogins(_ list: () throws(Failure) -> [String]) throws(Failure) {
+        guard Self.variable("CONCLAVE_LISTS_OTHERS") == "yes" else { return }
+        let names: [String]
+        do { names = try list() } catch {
+            guard error.exit != .away else { throw error }
+            return
+        }
+        try report(.others, lines: Set(names).sorted())
     }
 }

@@ -25,6 +25,14 @@ struct Failure: Error, CustomStringConvertible {
         return failure
     }
 
+    /// What to report when the login that this failure is about could not be made again. The leader acts on the exit code,
+    /// which stays, unless the server was away and another try may succeed.
+    func despiteRemaking(_ attempt: Failure) -> Failure {
+        guard attempt.exit != .away else { return attempt }
+        let reason = attempt.why.isEmpty ? attempt.what : "\(attempt.what): \(attempt.why)"
+        return Failure(what, why: "making it again failed: \(reason)", try: attempt.advice, exit: exit)
+    }
+
     var description: String {
         let head = Self.line(what, bytes: 160)
         let tail = advice.isEmpty ? "" : "\ntry: " + Self.line(advice, bytes: 200)
