@@ -300,6 +300,7 @@ class MariaDB(Rotator, Case):
             program = [f"{MYSQL}/mysqldump"] if MYSQL else ["mariadb-dump"]
             login = [word for word in client(user) if word[:2] in ("-h", "-u", "-p", "-S") or word == "--skip-ssl"]
             options = ["--no-defaults", *login, "--routines", "--events", "--no-tablespaces", "the_firm"]
+            options += ["--set-gtid-purged=OFF"] if MYSQL else []
             return run(*program, *options, check=False).stdout
 
         schema = """DROP DATABASE IF EXISTS the_firm; CREATE DATABASE the_firm; USE the_firm;

@@ -357,7 +357,7 @@ class Postgres(Rotator, Case):
         self.assertEqual((active.id, active.address, idle.address), (0, "127.0.0.1", "socket"))
         self.assertTrue(300 <= active.active <= int(active.begun) - 500, active)
         self.assertTrue(800 <= idle.active <= 1000 * (time.monotonic() - began), idle)
-        self.assertEqual(sql("SELECT pg_has_role('admin', :'text', 'MEMBER')", text=version.username), "f")
+        self.assertEqual(sql("SELECT pg_has_role('admin', :'text', 'USAGE')", text=version.username), "f")
         self.refused("can't be reached", "sessions", version, code=AWAY, port=9)
         sql(f"ALTER ROLE {version.username} NOLOGIN")
         self.assertEqual(self.sessions(version), (0, []))

@@ -46,8 +46,8 @@ extension PostgresRotator {
         return .init(id: 0, begunMilliseconds: begun, activeMilliseconds: active, address: String(columns[2]))
     }
 
-    /// A name proves nothing, since whoever creates a login chooses it. A driver's login also switches to a role of which it
-    /// is a member, is named after that role, and is a superuser only if the role is one.
+    /// A name proves nothing, since whoever creates a login chooses it. A driver's login also switches to a role of
+    /// which it is a member, is named after that role, and is a superuser only if the role is one.
     func listOtherLogins() throws(Failure) -> [String] {
         let rows = try client.runScript(
             """

@@ -196,7 +196,7 @@ extension DriverRun {
         try report(detail, lines.map { $0.printable + "\n" }.joined())
     }
 
-    /// Reports the server's logins that no driver has made, if the leader asks for them and the administrator may list them.
+    /// Reports the server's logins that no driver has made, if the leader asks and the administrator may list them.
     func reportOtherLogins(_ list: () throws(Failure) -> [String]) throws(Failure) {
         guard Self.variable("CONCLAVE_LISTS_OTHERS") == "yes" else { return }
         let names: [String]
