@@ -128,7 +128,7 @@ let targets: [Target] = [
     module("Sources/Protocol/DriverContract", "DomainNames"),
     module("Sources/Protocol/Model", "Bytes", "DriverContract", "Wire"),
     module("Sources/Protocol/Meanings", "Bytes", "Model", "Wire"),
-    module("Sources/Protocol/Masking", "Bytes", "Model", "Text"),
+    module("Sources/Protocol/Masking", "Bytes", "Cryptography", "DriverContract", "Model", "Text"),
     module("Sources/Protocol/Noise", "Bytes", "Cryptography"),
     module("Sources/Protocol/Identity", "Bytes", "Cryptography", "Meanings", "Model", "Wire"),
     module("Sources/Protocol/Sealing", "Bytes", "Cryptography", "Meanings", "Model", "Noise", "Wire"),
@@ -177,8 +177,9 @@ let targets: [Target] = [
     module("Sources/Manager/Audit", "Bytes", "Logging", "ManagerState", "Meanings", "Model", "Store", "Text", "Wire"),
     module(
         "Sources/Manager/Managing", "Admission", "Applying", "Audit", "Bytes", "ClientAPI", "Cryptography",
-        "Dispatching", "DriverContract", "Identity", "KeyManagement", "Link", "Logging", "ManagerState", "Meanings",
-        "Membership", "Model", "Planning", "Platform", "Queries", "Raft", "RaftLog", "Relaying", "Reporting",
+        "Dispatching", "DriverContract", "Identity", "KeyManagement", "Link", "Logging", "ManagerState", "Masking",
+        "Meanings", "Membership", "Model", "Planning", "Platform", "Queries", "Raft", "RaftLog", "Relaying",
+        "Reporting",
         "Rotating", "Schedules", "Sealing", "SharedRules", "Storage", "Store", "Text", "Transport", "Wire"),
 
     module("Sources/Agent/Worker", "Bytes", "Masking", "Meanings", "Model", "Text", "Wire"),
@@ -198,7 +199,8 @@ let targets: [Target] = [
         "Sources/Runners/TaskHelper", "HostAccess", "Model", "Platform", exclude: ["Helper"], plugins: ["EmbedHelper"]),
     module("Sources/Runners/SecretFiles", "Bytes", "HostAccess", "Meanings", "Model", "Platform"),
     module(
-        "Sources/Runners/Supervision", "Bytes", "Containers", "DockerJSON", "HTTP", "HostAccess", "Meanings", "Model",
+        "Sources/Runners/Supervision", "Bytes", "CLinux", "Containers", "DockerJSON", "HTTP", "HostAccess", "Masking",
+        "Meanings", "Model",
         "Platform", "SecretFiles", "TaskHelper", "Text", "Wire"),
     module(
         "Sources/Runners/ProcessRunning", "Bytes", "Containers", "HostAccess", "Meanings", "Model", "Platform",
@@ -283,7 +285,8 @@ let targets: [Target] = [
     module(
         "Sources/Simulation/Simulator", "Admission", "Adversaries", "Applying", "Bytes", "Client", "Containers",
         "Cryptography", "Dispatching", "DockerJSON", "DriverContract", "Identity", "Linearizability", "Logging",
-        "Managing", "Meanings", "Model", "NameService", "Networking", "Node", "NodeAgent", "Planning", "Platform",
+        "Managing", "Masking", "Meanings", "Model", "NameService", "Networking", "Node", "NodeAgent", "Planning",
+        "Platform",
         "Queries", "Raft", "RaftLog", "Rotating", "Sealing", "SharedRules", "SimulatedDisks", "Storage", "Store",
         "Text", "UnnamedVolumes", "Wire", "Worker"),
     module("Sources/Simulation/SimulatedDisks", "Bytes", "RaftLog"),
@@ -425,7 +428,8 @@ let targets: [Target] = [
     tests("Replay", "Applying", "Bytes", "Linux", "Model", "Node", "Store", "TestSupport", "TestTraits", "Wire"),
     tests(
         "Runners", "Bytes", "ContainerRunning", "Containers", "Cryptography", "DockerJSON", "HTTP", "HostAccess",
-        "HostNetworking", "Linux", "Meanings", "Model", "Networking", "Platform", "ProcessRunning", "SecretFiles",
+        "HostNetworking", "Linux", "Masking", "Meanings", "Model", "Networking", "Platform", "ProcessRunning",
+        "SecretFiles",
         "Supervision", "TaskHelper", "TestSupport", "TestTraits", "Text", "UnnamedVolumes", "Wire"),
     tests(
         "Reporting", "Admission", "Applying", "Bytes", "ClientAPI", "DriverContract", "Meanings", "Model", "Planning",

@@ -89,6 +89,10 @@ final class FakeRunner: Runner {
         readings.append(reading)
         return reading
     }
+    func searchLogins(_ look: LoginLook, in task: TaskID, done: @escaping (LoginFindings?) -> Void) {
+        time.after(.zero) { done(LoginFindings()) }
+    }
+
     func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void) {
         var usage = TaskUsage()
         usage.memoryBytes = 4096

@@ -65,6 +65,7 @@ extension AgentDriver {
         case .readListeners(let id, let pause): readListeners(of: id, after: pause)
         case .prove(let question, let credentials): proveSuccessor(question, credentials)
         case .watchPlaces(let list): watchPlaces(list)
+        case .watchLogins(let question): watchLogins(question)
         case .noteVolumeRules(let id): noteVolumeRules(of: id)
         case .remember(let managers): link.rememberManagers(managers)
         case .releaseHost: if let done = hostReleased.take() { environment.time.atEndOfTurn(done) }
@@ -210,7 +211,8 @@ extension AgentDriver {
     func handleTaskEvent(_ id: TaskID, _ event: TaskEvent) {
         if let answered = discards[id]?.answered.take() { return answered() }
         if let adopt = driven[id]?.adopt.take() { return adopt(event) }
-        stepAgent(.runner(id, .program(event)))
+        guard case .ended = event else { return stepAgent(.runner(id, .program(event))) }
+        searchLogins(afterEndOf: id) { [self] in stepAgent(.runner(id, .program(event))) }
     }
 
     // MARK: - Files
@@ -285,6 +287,7 @@ extension AgentDriver {
         if concernsWarnings(entry?.note?.task) { reviewUsers() }
         if entry?.isUnwritten == true { removeUnwrittenMark(of: id) }
         entry?.logSearchTimer?.cancel()
+        entry?.loginTimer?.cancel()
         records.removeRecord(id) { [self] error in
             if let error { notice("the folder of task \(id) was not removed: \(error)") }
         }

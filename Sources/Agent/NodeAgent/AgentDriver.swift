@@ -88,6 +88,7 @@ package final class AgentDriver {
     /// The tasks whose opens the core has not been told of.
     var tasksWithOpens: Set<TaskID> = []
     var logSearches = LogSearches()
+    var loginLooks = LoginLooks()
 
     // The description.
     var survey = PlaceSurvey()
@@ -292,6 +293,7 @@ package final class AgentDriver {
                 followLogSearch(of: task)
             default: break
             }
+            if case .runner(let task, .program(.started)) = event { scheduleLoginLook(at: task) }
         }
         waiting = []
         isStepping = false

@@ -43,6 +43,13 @@ final class DrivenTask {
     /// The search for values in the log of the running task, and the timer of its next look.
     var logSearch: LogSearch?
     var logSearchTimer: (any Platform.Timer)?
+
+    // Saved logins.
+    /// `nil`: the leader has not asked for any, or the program has ended.
+    var loginWatch: LoginWatch?
+    var loginTimer: (any Platform.Timer)?
+    /// Whether a look at its files is under way.
+    var isSearched = false
 }
 
 /// The removal of what an earlier agent has left of a task whose record can't be used.

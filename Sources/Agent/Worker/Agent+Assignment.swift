@@ -72,6 +72,7 @@ extension Agent {
         case .withdrawal(let withdrawal): followWithdrawal(withdrawal, &effects)
         case .nextImage(let next): proofs.append((next, nil))
         case .watchedPlaces(let list): effects.append(.watchPlaces(list))
+        case .loginSearch(let question): effects.append(.watchLogins(question))
         case .networkRow: break
         case nil: break  // A kind of change from a newer dispatcher; this agent can't need it.
         }

@@ -198,6 +198,10 @@ extension Agent {
         case .idle: stopIdleTask(id, at: now, &effects)
         case .listeners(let ports): listenersRead(of: id, ports, at: now, &effects)
         case .proved, .logged: break
+        case .searched(let findings):
+            guard held.isLive, held.status.loginFindings != findings else { return }
+            tasks[id]?.status.loginFindings = findings
+            if !dirty.contains(id) { dirty.append(id) }
         case .attached:
             tasks[id]?.isAttached = true
             advanceTask(id, at: now, &effects)

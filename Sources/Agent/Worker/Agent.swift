@@ -81,6 +81,8 @@ package struct Agent {
         case proved(Revision, digest: String?, fault: Fault? = nil, isNoPull: Bool = false)
         /// These values were found in the task's log, perhaps after its end.
         case logged([LoggedValue])
+        /// The answer to `watchLogins`; it may change later.
+        case searched(LoginFindings)
         /// A client has the streams of a task that waits for one.
         case attached
         /// Nothing of the task is left on this host but its record.
@@ -131,6 +133,8 @@ package struct Agent {
         case prove(NextImage, credentials: SecretBox?)
         /// The places that the node's description is to report on.
         case watchPlaces(WatchedPlaces)
+        /// The logins that a task's files are to be searched for.
+        case watchLogins(LoginSearch)
         /// The task's `hasPeers` or `volumeRules` have changed.
         case noteVolumeRules(TaskID)
         /// The list of managers changed; it is kept for the next start.

@@ -6,6 +6,7 @@
 #include <linux/magic.h>
 #include <linux/openat2.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
@@ -64,4 +65,15 @@ int cl_is_other_file(const char *source, const char *root, const char *target) {
     if (file >= 0) close(file);
     close(folder);
     return error != 0 ? -error : seen.st_dev != wanted.st_dev || seen.st_ino != wanted.st_ino;
+}
+
+// The C library would change the groups of all threads.
+int cl_read_files_as(uint32_t uid, uint32_t gid, const uint32_t *groups, size_t count) {
+    int is_dumpable = prctl(PR_GET_DUMPABLE);
+    if (syscall(SYS_setgroups, count, groups) != 0) return -errno;
+    syscall(SYS_setfsgid, gid);
+    syscall(SYS_setfsuid, uid);
+    // The change has set this to the host's default for the whole process, which may allow core files.
+    if (is_dumpable == 0) prctl(PR_SET_DUMPABLE, 0);
+    return (uint32_t)syscall(SYS_setfsuid, -1) == uid ? 0 : -EPERM;
 }

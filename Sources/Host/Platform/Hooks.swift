@@ -4,10 +4,12 @@ import Model
 
 /// One run of a hook's or a driver's program on a manager.
 package struct HookLaunch: Sendable {
-    /// The hook or driver, and `obtain`, `prepare`, `retire` or `check`.
+    /// The hook or driver, and `obtain`, `prepare`, `retire`, `check` or `sessions`.
     package var hook: String
     package var program: String
     package var isOfDriver = false
+    /// Whether a rollout or a retirement waits for this `check`, which therefore keeps its usual share of the processor.
+    package var isAwaited = false
     /// `NAME=value`; never a secret's value.
     package var environment: [String]
     /// The program's standard input.
@@ -71,11 +73,15 @@ package protocol Hooks: AnyObject {
     /// When a driver's or a hook's program `check`, which it may lack, is to be run.
     func checking(by name: String, isOfDriver: Bool) -> DriverTraits.Checking
 
+    /// Whether a folder of hooks has a driver with this name, which then runs in place of a shipped one.
+    func hasOwnDriver(named name: String) -> Bool
+
     /// Finds what this host can run; `done` is not called if that is not known.
     func findSupport(done: @escaping (HookSupport) -> Void)
 }
 
 extension Hooks {
     package func checking(by name: String, isOfDriver: Bool) -> DriverTraits.Checking { .never }
+    package func hasOwnDriver(named name: String) -> Bool { false }
     package func findSupport(done: @escaping (HookSupport) -> Void) {}
 }

@@ -188,6 +188,9 @@ package protocol Runner: AnyObject {
     func logs(_ launch: TaskLaunch, _ query: LogQuery, events: @escaping (LogEvent) -> Void) -> (any LogReading)?
     /// A running task's current usage, without a timestamp; a field is `nil` if this host can't measure it.
     func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void)
+    /// Searches the writable mounts of a task that is not cleaned up yet, with its rights. The answer has only `found` and
+    /// `reread`; `nil`: the mounts are not known now, or can't be opened.
+    func searchLogins(_ look: LoginLook, in task: TaskID, done: @escaping (LoginFindings?) -> Void)
     /// Removes an ended task's leftovers: control groups, records. Calls `done` when none of its processes runs.
     func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void)
 }

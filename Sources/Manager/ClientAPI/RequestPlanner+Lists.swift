@@ -105,6 +105,7 @@ extension RequestPlanner {
             shown.services = Self.shortened(store.users(of: secret.source))
             guard !list.references.isEmpty else { return shown }
             shown.set = store.rolloutQueries.rollbackSteps(of: secret)
+            (shown.loginHolders, shown.awaitsVerdict) = store.loginHolds.holders(of: secret, observed)
             let exposures = store.exposures(of: secret.id)
             shown.exposures = exposures.prefix(fitting: Page.bytes * 4)
             shown.exposedNodes = UInt64(exposures.count)

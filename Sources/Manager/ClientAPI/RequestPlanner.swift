@@ -230,7 +230,20 @@ extension RequestPlanner {
         try Self.checkChange(change, hasContent: hasValue, hasSpec: command.spec != nil)
         if change.checks || change.retiresOld || change.retire { try checkServerRuns(of: secret, for: change) }
         guard hasValue else { return Planned(command: .updateSecret(command), secret: secret.id) }
+        if triesSeed(secret, for: change) {
+            command.change?.rollout = change.rollout ?? RolloutSpec()
+            command.change?.rollout?.triesSeeds = true
+        }
         return try planValue(replace.value, change, of: secret.id, for: .updateSecret(command))
+    }
+
+    /// Whether a new value must first work at the servers where drivers log in with the present one. A typing error would
+    /// otherwise stop their rotations, and restart the database with it. A staged value is not yet meant to work.
+    private func triesSeed(_ secret: Secret, for change: VersionChange) -> Bool {
+        guard secret.workingSeedVersion != 0, secret.workingSeedVersion == secret.completed, secret.updatesNoServer,
+            !change.force, change.rollout?.stage != true, !store.earlier.endsLoginsUnasked
+        else { return false }
+        return !store.rotatingLogins.secrets(administeredWith: secret).isEmpty
     }
 
     /// A check or a retirement would wait for as long as the server's stack is stopped.

@@ -202,6 +202,9 @@ extension RequestTracker {
             $0.rolloutID = outcome.rolloutID
             $0.unchanged = outcome.unchanged
         }
+        if outcome.rolloutID != .none {
+            reply.triesSeed = view.store.rollouts[outcome.rolloutID]?.spec?.triesSeeds == true
+        }
         if let changes, outcome.failure == nil { addRemarks(on: changes, of: asked.request, to: &reply, view) }
         answerRequest(asked, reply)
     }

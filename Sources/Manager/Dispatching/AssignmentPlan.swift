@@ -83,7 +83,9 @@ struct AssignmentPlan {
             } else {
                 quarantine.during(workItem) {
                     if isThere(task.id) || !task.needsValues { keepTask(task) } else { admitTask(task) }
-                    if content.tasks[task.id] != nil { addProof(beside: task, observed[task.id]) }
+                    guard content.tasks[task.id] != nil else { return }
+                    addProof(beside: task, observed[task.id])
+                    addLoginSearch(of: task)
                 }
             }
         }
@@ -135,6 +137,13 @@ struct AssignmentPlan {
         guard let login = question.login else { return }
         let key = WorkerSession.ValueKey(task: task.id, secret: login.secretID, version: login.version)
         if sent.values.contains(key) || !content.values.contains(key) { sendValue(key) }
+    }
+
+    /// A question is never withdrawn: the task of a removed service is still searched as it ends.
+    private mutating func addLoginSearch(of task: StoredTask) {
+        guard let search = store.loginSearches.search(of: task) else { return }
+        content.loginSearches[task.id] = search
+        if search != sent.loginSearches[task.id] { directions.append(.ready(AssignmentChange(.loginSearch(search)))) }
     }
 
     private func owesSpec(_ task: StoredTask) -> Bool {

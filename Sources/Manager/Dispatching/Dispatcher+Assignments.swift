@@ -68,6 +68,7 @@ extension Dispatcher {
             && store.taskVersions.versions(for: task).needsSending(
                 after: sessions[node]?.sent.versions[task.id], for: task)
             || !task.frozen.isEmpty && store.successorProofs.successorProof(for: task, observed[task.id]) != nil
+            || store.loginSearches.search(of: task).map { $0 != sessions[node]?.sent.loginSearches[task.id] } == true
     }
 
     /// Begins a node's next assignment if one is due, or continues the one that is under way.

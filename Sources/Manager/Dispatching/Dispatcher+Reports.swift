@@ -52,6 +52,7 @@ extension Dispatcher {
                 status.state.isReported
             else { continue }
             if task.kind != .grant || status.state.hasEnded { status.folder = nil }
+            if store.earlier.endsLoginsUnasked { status.loginFindings = nil }
             if let answer = successors.answers[task.id] { status.takeProof(from: answer) }
             let known = observed[task.id]
             // Within a session a task's state only advances.

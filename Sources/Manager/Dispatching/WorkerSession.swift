@@ -30,6 +30,7 @@ struct WorkerSession: Sendable {
         var volumeTraits: [TaskID: TaskPlaces.VolumeTraits] = [:]
         /// The tasks whose `Listeners` the node is asked for.
         var askedListeners: Set<TaskID> = []
+        var loginSearches: [TaskID: LoginSearch] = [:]
         var values: Set<ValueKey> = []
         var configs: Set<ConfigKey> = []
     }

@@ -21,11 +21,23 @@ extension Leadership {
 
     /// Commits what a check has found, unless the store says so already: most checks leave no trace in the log.
     func commitCheck(of run: DriverOrHookRun, _ end: HookEnd, _ launch: HookLaunch?, begunWith first: ReplicatedStore) {
+        let output = readCheck(of: run, end, launch, begunWith: first)
+        var check = output.check
+        // A manager of the earlier release would store something else.
+        if manager.store.earlier.endsLoginsUnasked {
+            check.otherLogins = []
+            check.asksNoPassword = false
+        }
+        commitCheck(check, of: run, output.ending)
+    }
+
+    func readCheck(of run: DriverOrHookRun, _ end: HookEnd, _ launch: HookLaunch?, begunWith first: ReplicatedStore)
+        -> CheckOutput
+    {
         let values = (launch?.files.map(\.content) ?? []) + [launch?.value].compactMap(\.self)
-        let output = CheckOutput(
+        return CheckOutput(
             of: run.secret, failure: end.failure?.prefixed("on \(manager.identity.name): "), end.code, end.files,
             restSeconds: run.restSeconds(after: end.code, end.files), hiding: values, stores: [first, manager.store])
-        commitCheck(output.check, of: run, output.ending)
     }
 
     /// Ends a check that is not needed. If a user has asked for it, the driver or hook has no such program, which is
@@ -55,12 +67,8 @@ extension Leadership {
             manager.logger.warning(
                 "a credential has failed its check", ["secret": secret.name, "outcome": check.outcome.word])
         }
-        let result = HookResult {
-            $0.secretID = call.secret
-            $0.version = call.version
-            $0.since = call.since
-            $0.credentialCheck = check
-        }
+        var result = run.hookResult
+        result.credentialCheck = check
         proposeCommand(.hookResult(result)) { leadership, _ in leadership.stepHooks(.ended(call, ending)) }
     }
 }

@@ -64,7 +64,8 @@ extension Leadership {
         case .heartbeatAnswer(let answer): channelEnd.sendFrame(.heartbeatAnswer, answer.encoded())
         case .unregistered(let answer): channelEnd.sendFrame(.unregistered, answer.encoded())
         case .reportAnswer(let answer): channelEnd.sendFrame(.reportTasksAnswer, answer.encoded())
-        case .assignment(let assignment):
+        case .assignment(var assignment):
+            addLoginMarks(to: &assignment)
             logDeliveries(assignment, to: channelEnd.node)
             environment.quarantine.during(dispatcher.workItem(sendingTo: channelEnd.node)) {
                 channelEnd.sendFrame(.assignment, assignment.encoded())

@@ -67,10 +67,11 @@ extension Leadership {
     }
 
     private func startRun(_ run: DriverOrHookRun, _ launch: HookLaunch?, begunWith store: ReplicatedStore) {
-        guard run.call.program != .obtain else { return rotateSecret(run, launch) }
-        runProgram(launch, of: run) { leadership, end in
-            guard run.call.program == .check else { return leadership.commitResult(of: run, end) }
-            leadership.commitCheck(of: run, end, launch, begunWith: store)
+        switch run.call.program {
+        case .obtain: rotateSecret(run, launch)
+        case .prepare, .retire: runProgram(launch, of: run) { $0.commitResult(of: run, $1) }
+        case .check: runProgram(launch, of: run) { $0.commitCheck(of: run, $1, launch, begunWith: store) }
+        case .trial, .sessions: askServer(run, launch, begunWith: store)
         }
     }
 
@@ -96,8 +97,9 @@ extension Leadership {
         }
     }
 
-    private func commitResult(of run: DriverOrHookRun, _ end: HookEnd) {
-        let call = run.call
+    /// The failure of a step before `retire` counts as that of `retire`.
+    func commitResult(of run: DriverOrHookRun, _ end: HookEnd) {
+        let call = run.dueCall
         // The hook's output stays out of the daemon's log, which is on plain disk.
         let fields: KeyValuePairs = [
             "secret": run.secret.name, "version": "\(call.version)", "hook": call.program.rawValue,
@@ -107,13 +109,9 @@ extension Leadership {
         } else {
             manager.logger.warning("a hook failed", fields)
         }
-        let result = HookResult {
-            $0.secretID = call.secret
-            $0.version = call.version
-            $0.since = call.since
-            $0.fault = end.failure?.prefixed("on \(manager.identity.name): ")
-            $0.refused = end.isRefusal
-        }
+        var result = run.hookResult
+        result.fault = end.failure?.prefixed("on \(manager.identity.name): ")
+        result.refused = end.isRefusal
         proposeCommand(.hookResult(result)) { leadership, _ in leadership.stepHooks(.ended(call, end.ending(of: run))) }
     }
 }
@@ -130,12 +128,14 @@ extension Sealer {
         let call = run.call
         let version = run.getsValue ? run.secret[version: call.version] : nil
         var launch = HookLaunch(
-            hook: run.program.name, program: call.program.rawValue, environment: run.environment(),
+            hook: run.program.name, program: call.program.step, environment: run.environment(),
             value: version.flatMap { openValue($0.sealed, of: call.secret) })
         launch.isOfDriver = run.isOfDriver
+        launch.isAwaited = call.program == .trial
         launch.usesProxy = run.secret.traits.isPublished
         if call.program == .obtain { launch.collected = DriverOutput.paths(fields: run.fields) }
-        if call.program == .check { launch.collected = CheckOutput.paths }
+        if call.program == .check || call.program == .trial { launch.collected = CheckOutput.paths }
+        if call.program == .sessions { launch.collected = SessionList.paths }
         launch.hosts = run.servers.map { ($0.bound.host, $0.tasks.map(\.address)) }
         launch.reached = run.servers.flatMap(\.tasks).filter(\.isInNetwork).map(\.address)
         launch.openSubnets = run.openSubnets

@@ -84,4 +84,6 @@ extension PlanLimits {
     static let stopOrderMilliseconds: UInt64 = 250
     /// How long a one-off job outlives its task: time for its client to read the output, which removes it sooner.
     static let oneOffMilliseconds: UInt64 = 600_000
+    /// How long a login counts as just tried. A rollout with many quick batches need not ask its server for each.
+    static let loginTryMilliseconds: UInt64 = 5000
 }

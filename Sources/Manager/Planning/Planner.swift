@@ -184,7 +184,7 @@ extension Planner {
 
     /// Whether a task may have to leave a node that has changed, or be replaced or forgotten because of it.
     private func isConcerned(_ task: StoredTask, by node: Node?, _ store: ReplicatedStore) -> Bool {
-        guard !task.hasEnded else { return store.signingKeys.isOrphanWithKey(task) }
+        guard !task.hasEnded else { return task.state == .orphaned && !task.spec.secretIDs.isEmpty }
         guard let node, node.status?.state != .down, !node.isDrained, !crowdedOut.contains(task.id),
             let service = store.service(task.serviceID), let spec = service.spec?.task
         else { return true }

@@ -13,7 +13,9 @@ import Text
 /// *strangers*. `Manual/Users/Secrets/WriteSource.md` has the contract.
 package struct CheckOutput {
     /// The files to collect from the run's folder; the first is standard output.
-    package static let paths = ["value", "handles", "warning", "refresh", "renew", "rest"].map { "output/\($0)" }
+    package static let paths = ["value", "handles", "warning", "refresh", "renew", "rest", "others", "open"].map {
+        "output/\($0)"
+    }
     private static let maxStrangers = 20
     private static let maxListedKeys = 32
 
@@ -51,6 +53,7 @@ package struct CheckOutput {
             ending = .failed
         }
         check.renews = files["output/renew"] != nil
+        check.asksNoPassword = files["output/open"] != nil
         check.warning = DriverOutput.remark(in: files, hiding: values).shown.revealed
         let refreshSeconds = (try? DriverOutput.line("refresh", files)).flatMap { UInt32($0) } ?? 0
         if failure == nil, refreshSeconds > 0 || restSeconds > 0 {
@@ -58,9 +61,9 @@ package struct CheckOutput {
         } else if ending == .failed, restSeconds > 0 {
             ending = .limited(.seconds(restSeconds))
         }
-        guard let list = files["output/handles"] else { return }
-        var listed = Set(
-            unsafe list.borrow { unsafe String(decoding: $0, as: UTF8.self) }.split(separator: "\n").map(String.init))
+        var others = Self.lines(of: files["output/others"])
+        for store in stores where !others.isEmpty { others.subtract(store.rotationQueries.knownHandles) }
+        var listed = Self.lines(of: files["output/handles"])
         guard !secret.traits.isPublished else {
             check.listedKeys = listed.sorted().prefix(Self.maxListedKeys).map {
                 $0.printable.prefix(bytes: StoreLimits.nameBytes)
@@ -75,8 +78,18 @@ package struct CheckOutput {
         let hidden = values.filter { value in
             !handles.contains { handle in unsafe value.borrow { unsafe $0.elementsEqual(handle.utf8) } }
         }
-        check.strangers = listed.sorted().prefix(Self.maxStrangers).map { handle in
-            MaskedOutput(line: Bytes(utf8: handle.prefix(bytes: StoreLimits.nameBytes)), hiding: hidden).shown.revealed
+        check.strangers = Self.shown(listed, hiding: hidden)
+        check.otherLogins = Self.shown(others, hiding: hidden)
+    }
+
+    private static func lines(of file: SecretBox?) -> Set<String> {
+        let text = unsafe file?.borrow { unsafe String(decoding: $0, as: UTF8.self) } ?? ""
+        return Set(text.split(separator: "\n").map(String.init))
+    }
+
+    private static func shown(_ names: Set<String>, hiding values: [SecretBox]) -> [String] {
+        names.sorted().prefix(maxStrangers).map { name in
+            MaskedOutput(line: Bytes(utf8: name.prefix(bytes: StoreLimits.nameBytes)), hiding: values).shown.revealed
         }
     }
 }

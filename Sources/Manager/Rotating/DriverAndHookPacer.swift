@@ -58,7 +58,9 @@ package struct DriverAndHookPacer {
         /// Whether a run must wait. It need not if something has changed that may make it succeed, such as a seed, an
         /// option or its server's task.
         func holdsBack(_ next: DriverOrHookRun, at now: Moment) -> Bool {
-            now < until && run.seeds == next.seeds && run.program == next.program && run.servers == next.servers
+            // The trial before a `retire` has the successor's options, which may always differ.
+            guard run.call == next.call || run.program == next.program else { return now < until }
+            return now < until && run.seeds == next.seeds && run.program == next.program && run.servers == next.servers
                 && run.isHeld == next.isHeld
         }
     }
@@ -74,11 +76,14 @@ package struct DriverAndHookPacer {
     /// Starting a process takes the loop about a millisecond.
     private static let maxStartsAtOnce = 4
     private static let backoff = Backoff<Duration>(from: .seconds(1), upTo: .seconds(300))
+    /// A rollout waits for a trial, and should go on soon after its server is back.
+    private static let trialBackoff = Backoff<Duration>(from: .seconds(1), upTo: .seconds(8))
 
     private var running: [SecretID: DriverOrHookRun] = [:]
     private var rests: [HookCall: Rest] = [:]
     private var logins = LoginGuard()
     private var checks = CheckSchedule()
+    private var endings = LoginEndings()
     /// When each running check began.
     private var checkStarts: [SecretID: Moment] = [:]
 
@@ -125,9 +130,9 @@ package struct DriverAndHookPacer {
     private func admitRun(
         _ call: HookCall, _ store: ReplicatedStore, _ around: Surroundings, at now: Moment, time: Timestamp
     ) -> DriverOrHookRun? {
-        guard var run = DriverOrHookRun(call, in: store, around, at: time), mayStart(run, store, at: now) else {
-            return nil
-        }
+        let next = endings.nextCall(for: call, in: store, at: now)
+        guard var run = DriverOrHookRun(next, for: call, in: store, around, at: time), mayStart(run, store, at: now)
+        else { return nil }
         switch logins.judgeStart(of: run, in: store, at: now, time: time) {
         case .start: break
         case .wait: return nil
@@ -145,8 +150,9 @@ package struct DriverAndHookPacer {
     }
 
     private mutating func noteEnd(of run: DriverOrHookRun, _ ending: Ending, _ store: ReplicatedStore, at now: Moment) {
-        let call = run.call
+        let call = run.dueCall
         logins.noteEnd(of: run, ending, store, at: now)
+        guard !endings.noteEnd(of: run, ending, at: now) else { return }
         guard call.program != .check else {
             checkStarts[call.secret] = nil
             return checks.noteEnd(of: call.secret, ending, store, at: now)
@@ -157,17 +163,17 @@ package struct DriverAndHookPacer {
                 postponedSince: rests[call]?.postponedSince ?? now, run: run)
             return
         }
-        let backoff = rests[call]?.backoff ?? Self.backoff
+        let backoff = rests[call]?.backoff ?? (call.program == .trial ? Self.trialBackoff : Self.backoff)
         let pause = ending == .refused ? LoginGuard.Refusal.hold : backoff.pause
         rests[call] = Rest(until: now + pause, backoff: backoff.doubled(), run: run)
     }
 
     private func mayStart(_ run: DriverOrHookRun, _ store: ReplicatedStore, at now: Moment) -> Bool {
-        if rests[run.call]?.holdsBack(run, at: now) == true { return false }
+        if rests[run.dueCall]?.holdsBack(run, at: now) == true { return false }
         guard !run.awaitsServer, !run.awaitsSeeds(in: store) else { return false }
         guard !run.isOfHook || running.values.count(where: \.isOfHook) < Self.maxHooksAtOnce else { return false }
         // A credential is not retired while another run still needs it to log in.
-        return run.call.program != .retire
-            || !store.rotationQueries.isSeedInUse(run.call, running: running.values.flatMap(\.seeds))
+        return run.dueCall.program != .retire
+            || !store.rotationQueries.isSeedInUse(run.dueCall, running: running.values.flatMap(\.seeds))
     }
 }

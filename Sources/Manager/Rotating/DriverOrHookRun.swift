@@ -24,11 +24,17 @@ package struct DriverOrHookRun: Sendable {
     }
 
     package let call: HookCall
+    /// The call that the store asks for: `call`, or the `retire` for which `call` clears the way.
+    package let dueCall: HookCall
     package let secret: Secret
     /// The hook or driver, and its options.
     package let program: Driver
     package let seeds: [SourceVersion]
     private let seedNames: StringMap
+    /// The try for which a rollout waits, if this run answers one.
+    package let loginTry: LoginTry?
+    /// Why such a try does not wait for its server: the server's stack is stopped, perhaps for days.
+    private var stoppedServer: String?
     /// The services that the program connects to.
     package private(set) var servers: [ServerState] = []
     /// Whether one of the servers is given this secret itself, as Redis is given the password that it is to accept.
@@ -66,13 +72,20 @@ package struct DriverOrHookRun: Sendable {
     var patience = LoginGuard.Patience()
 
     /// `nil`: the secret is gone, or one of its seeds has no valid value yet.
-    init?(_ call: HookCall, in store: ReplicatedStore, _ around: DriverAndHookPacer.Surroundings, at time: Timestamp) {
+    init?(
+        _ call: HookCall, for due: HookCall? = nil, in store: ReplicatedStore,
+        _ around: DriverAndHookPacer.Surroundings,
+        at time: Timestamp
+    ) {
         guard let secret = store.secret(call.secret) else { return nil }
+        dueCall = due ?? call
+        loginTry = secret[version: call.version]?.hook?.tries.first { due ?? call == call && $0.isAnswered(by: call) }
         let isGenerating = call.program == .obtain && secret.spec?.driver == nil
         seedNames = store.rotationQueries.seedNames(of: secret, version: call.version)
-        guard let seeds = isGenerating ? [] : store.rotationQueries.seedVersions(of: secret, named: seedNames) else {
+        guard var seeds = isGenerating ? [] : store.rotationQueries.seedVersions(of: secret, named: seedNames) else {
             return nil
         }
+        if let new = loginTry?.seed { seeds[new.source] = new }
         hold = isGenerating ? nil : store.driverConfinement.holdReason(of: secret, at: time)
         openSubnets = isGenerating ? nil : store.driverConfinement.openSubnets(of: secret, at: time)
         let isFenced = openSubnets != nil
@@ -121,6 +134,9 @@ package struct DriverOrHookRun: Sendable {
         isServersOwn = bound.compactMap(store.service(boundAs:)).contains {
             store.rotationQueries.startsWithValue($0, of: secret)
         }
+        if loginTry != nil, let stopped = bound.compactMap(store.service(boundAs:)).first(where: \.isStopped) {
+            stoppedServer = "its server is stopped; conclave stack start \(stopped.stack)"
+        }
         if isServersOwn { inheritedVersion = store.versionReaders.inheritedVersion(of: secret) ?? 0 }
     }
 
@@ -129,7 +145,9 @@ package struct DriverOrHookRun: Sendable {
 
     package var isHeld: Bool { hold != nil }
     /// Whether the run must wait, because one of its servers is still starting.
-    var awaitsServer: Bool { !isHeld && !precedesServer && servers.contains(where: \.isStarting) }
+    var awaitsServer: Bool {
+        !isHeld && stoppedServer == nil && !precedesServer && servers.contains(where: \.isStarting)
+    }
 
     /// Whether a check would log in with a seed that is just being replaced, and that its server may refuse already.
     func awaitsSeeds(in store: ReplicatedStore) -> Bool {
@@ -141,7 +159,7 @@ package struct DriverOrHookRun: Sendable {
 
     /// Why the program is not started: it is held, or could not reach a server.
     package var absence: String? {
-        hold.map { "\(program.name) is held: \($0); see conclave problem ls" }
+        hold.map { "\(program.name) is held: \($0); see conclave problem ls" } ?? stoppedServer
             ?? (precedesServer ? nil : servers.lazy.compactMap(\.absence).first)
     }
 
@@ -165,7 +183,7 @@ package struct DriverOrHookRun: Sendable {
     private var validVersions: [StoredVersion] {
         // Servers that log in to each other with the retiring password need one that stays.
         let mayHandOver = call.program == .retire && secret.driverTraits.keepsUserName
-        guard call.program == .check || mayHandOver || isServersOwn else { return [] }
+        guard call.program == .check || call.program == .trial || mayHandOver || isServersOwn else { return [] }
         return secret.versions.filter { version in
             let isGivenToServer = isServersOwn && [secret.completed, inheritedVersion].contains(version.number)
             let isPreparedAtServer =
@@ -189,6 +207,7 @@ package struct DriverOrHookRun: Sendable {
         switch call.program {
         case .check: call.since
         case .obtain: secret.rotation?.asked ?? .zero
+        case .trial, .sessions: .zero
         case .prepare, .retire:
             call.since == secret.meta?.revision && call.version == secret.completed ? call.since : .zero
         }
@@ -205,6 +224,13 @@ package struct DriverOrHookRun: Sendable {
     package func isDue(in store: ReplicatedStore) -> Bool {
         guard let secret = store.secret(call.secret) else { return false }
         guard call.program != .check else { return secret.completed == call.version }
+        guard loginTry == nil else {
+            return secret[version: call.version]?.hook?.tries.contains { $0.isAnswered(by: call) } == true
+        }
+        guard dueCall == call else {
+            return secret[version: dueCall.version]?.hook?.since == dueCall.since
+                && secret.completed == self.secret.completed
+        }
         return call.since
             == (call.program == .obtain ? secret.rotation?.turn : secret[version: call.version]?.hook?.since)
     }
@@ -262,13 +288,28 @@ package struct DriverOrHookRun: Sendable {
         if !optionalMembers.isEmpty {
             rare.append("\(StoreContract.optionalFields)=\(optionalMembers.map(\.field).joined(separator: " "))")
         }
-        if readsStore, !secret.versions.contains(where: { $0.obtained?.driver?.name == program.name }) {
+        if loginTry?.remakes == true { rare.append("\(LoginContract.remakes)=yes") }
+        if call.program == .check, isAsked, secret.driverTraits.rotatesLogins {
+            rare.append("\(LoginContract.listsOthers)=yes")
+        }
+        if readsStore || secret.driverTraits.rotatesLogins,
+            !secret.versions.contains(where: { $0.obtained?.driver?.name == program.name })
+        {
             rare.append("\(StoreContract.isNew)=yes")
         }
         if closedHosts != nil { rare.append("\(StoreContract.avoidsHosts)=yes") }
         if avoidsLoopback { rare.append("\(StoreContract.avoidsLoopback)=yes") }
         return fixed + lists + rare
             + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
+    }
+
+    /// The command that answers the due call; the caller adds the outcome.
+    package var hookResult: HookResult {
+        HookResult {
+            $0.secretID = dueCall.secret
+            $0.version = dueCall.version
+            $0.since = dueCall.since
+        }
     }
 
     /// The command that records the end of a run of `obtain`. The caller adds the envelopes' sizes and the schedule's
@@ -301,4 +342,8 @@ package struct DriverOrHookRun: Sendable {
         !secret.traits.isPublished
             && !(secret.versions + (store.secret(secret.id)?.versions ?? [])).contains { $0.obtained?.handle == handle }
     }
+}
+
+extension LoginTry {
+    fileprivate func isAnswered(by call: HookCall) -> Bool { call.program == .trial && isDue && asked == call.since }
 }

@@ -30,7 +30,7 @@ extension LoginGuard {
                 switch run.call.program {
                 case .obtain: stored?.rotation?.fault
                 case .check: stored?.lastCheck?.fault
-                case .prepare, .retire: stored?[version: run.call.version]?.hook?.fault
+                case .prepare, .retire, .trial, .sessions: stored?[version: run.call.version]?.hook?.fault
                 }
             secret = run.secret
             output = fault?.output ?? ProgramOutput()

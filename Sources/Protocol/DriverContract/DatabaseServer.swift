@@ -46,6 +46,11 @@ package struct DatabaseServer {
         [application == administrator ? nil : application, administrator].compactMap(\.self)
     }
 
+    /// How to make PostgreSQL check passwords. Its image writes the method into the data folder at the first start.
+    package static func trustRemedy(for service: String) -> String {
+        "replace trust by scram-sha-256 in the last line of $PGDATA/pg_hba.conf, and run conclave service update --force \(service)"
+    }
+
     /// - Parameter variables: those of the server's service.
     package init(_ kind: Kind, variables: [String: String]) {
         func name(_ ending: String) -> String? {

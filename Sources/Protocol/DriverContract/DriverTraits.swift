@@ -26,6 +26,8 @@ package struct DriverTraits: Sendable {
     package var isForAdministrators = false
     /// All its passwords belong to one user, so a service may log in with a fixed name.
     package var keepsUserName = false
+    /// It makes a login for each version at a server, which is asked before tasks get that login and before it ends. Level 14.
+    package var rotatesLogins = false
     package var checks = Checking.regularly
     /// It asks a store that may have a daily quota, so a failed run is repeated slowly from the start. Level 12.
     package var readsStore = false
@@ -49,12 +51,16 @@ package struct DriverTraits: Sendable {
         // Each poll tries the login, so regular checks would only double the requests.
         "aws": DriverTraits(checks: .onRequest, readsStore: true, avoidsHosts: true),
         "http": DriverTraits(checks: .onRequest, readsStore: true, avoidsHosts: true),
-        "mariadb": DriverTraits(client: ClientPackage(programs: ["mariadb", "mysql"], name: "mariadb-client")),
-        "mysql": DriverTraits(client: ClientPackage(programs: ["mysql", "mariadb"], name: "mariadb-client")),
+        "mariadb": DriverTraits(
+            client: ClientPackage(programs: ["mariadb", "mysql"], name: "mariadb-client"), rotatesLogins: true),
+        "mysql": DriverTraits(
+            client: ClientPackage(programs: ["mysql", "mariadb"], name: "mariadb-client"), rotatesLogins: true),
         "openbao": DriverTraits(readsStore: true),
-        "postgres": DriverTraits(client: ClientPackage(programs: ["psql"], name: "postgresql-client")),
+        "postgres": DriverTraits(
+            client: ClientPackage(programs: ["psql"], name: "postgresql-client"), rotatesLogins: true),
         "redis": DriverTraits(
-            client: ClientPackage(programs: ["redis-cli", "valkey-cli"], name: "redis-tools"), keepsUserName: true),
+            client: ClientPackage(programs: ["redis-cli", "valkey-cli"], name: "redis-tools"), keepsUserName: true,
+            rotatesLogins: true),
         "vault": DriverTraits(readsStore: true),
     ]
 

@@ -239,6 +239,11 @@ package final class ContainerRunner: Runner, TaskKeeper {
         }
     }
 
+    package func searchLogins(_ look: LoginLook, in task: TaskID, done: @escaping (LoginFindings?) -> Void) {
+        guard let task = tasks[task] else { return host.time.atEndOfTurn { done(nil) } }
+        task.searchLogins(look, done: done)
+    }
+
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         release(task) { [weak self] result in
             if case .success = result {

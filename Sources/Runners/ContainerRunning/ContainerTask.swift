@@ -28,6 +28,10 @@ package final class ContainerTask: KeptTask {
     /// Whether the engine did not answer when the program ended. An engine stops its containers when it stops or returns.
     private var hasEndedWithEngine = false
     private var isAdopted = false
+    /// The user of its program, as the host sees it; `nil`: the program had ended before it was looked at.
+    private(set) var user: SavedLoginSearch.Reader?
+    /// The host's path and the container's path of each writable mount, once the engine has named them.
+    var writableMounts: [(source: String, target: String)]?
     private var watchdog: Watchdog?
     private var timers: [ContainerLifecycle.Timer: any Platform.Timer] = [:]
     private var prepared: ((Result<PreparedTask, ContainerLifecycle.PreparationFailure>) -> Void)?
@@ -148,6 +152,8 @@ package final class ContainerTask: KeptTask {
         case .dismissWatchdog: watchdog?.killIfUnmounted()
         case .watchProgram:
             forbidSwap()
+            user = program.flatMap { SmallFile.text("/proc/\($0.pid)/status") }.flatMap(
+                SavedLoginSearch.Reader.init(status:))
             runner.binds.protectSources(of: launch, isAdopted: isAdopted)
             runner.binds.noteRunning(launch, isAdopted: isAdopted)
             program?.onExit { [weak self] _ in

@@ -163,4 +163,8 @@ extension GatewayRunner {
     package func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void) {
         base.usage(task, done: done)
     }
+
+    package func searchLogins(_ look: LoginLook, in task: TaskID, done: @escaping (LoginFindings?) -> Void) {
+        base.searchLogins(look, in: task, done: done)
+    }
 }

@@ -70,6 +70,10 @@ extension GrantRunner {
         host.time.atEndOfTurn { done(.success(())) }
     }
 
+    package func searchLogins(_ look: LoginLook, in task: TaskID, done: @escaping (LoginFindings?) -> Void) {
+        host.time.atEndOfTurn { done(nil) }
+    }
+
     package func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void) {
         host.time.atEndOfTurn {
             done(.failure(SystemError("read the resource usage", detail: "a grant has no program")))

@@ -63,6 +63,8 @@ package final class DriverAndHookRunner: Hooks {
         return HostPath.facts(of: "\(options.folder)/\(name)/check") == nil ? .never : .regularly
     }
 
+    package func hasOwnDriver(named name: String) -> Bool { !isShipped(name) }
+
     package func findSupport(done: @escaping (HookSupport) -> Void) {
         let files = host.files
         let folder = options.folder
@@ -149,7 +151,9 @@ package final class DriverAndHookRunner: Hooks {
         guard !process.isKilled else { return process.abandonHook(HookEnd(failure: "it was killed"), on: host) }
         var arguments = ["conclave-hook", "hook", "directory=/"]
         // A check leaves the processor to the daemon.
-        if ["check", ImageContract.program].contains(launch.program) { arguments.append("background") }
+        if ["check", ImageContract.program].contains(launch.program), !launch.isAwaited {
+            arguments.append("background")
+        }
         var environment = launch.environment + ["PATH=\(Self.searchPath)"]
         if launch.usesProxy {
             environment += NotifyContract.proxyVariables.compactMap { name in

@@ -230,6 +230,13 @@ package final class ProcessRunner: Runner, TaskKeeper {
         host.time.atEndOfTurn { done(.success(usage)) }
     }
 
+    package func searchLogins(_ look: LoginLook, in task: TaskID, done: @escaping (LoginFindings?) -> Void) {
+        guard let launch = tasks[task]?.launch else { return host.time.atEndOfTurn { done(nil) } }
+        let mounts = (launch.spec.program?.mounts ?? []).filter { $0.type == .bind && !$0.readOnly }
+        let reader = SavedLoginSearch.Reader(uid: launch.uid, gid: launch.gid, groups: launch.groups)
+        SavedLoginSearch(look, in: mounts.map { ($0.source, $0.target) }, as: reader).run(on: host.work, done: done)
+    }
+
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {
         attachments.removeValue(forKey: task)?.client?.closeEnds()
         release(task) { [host] result in

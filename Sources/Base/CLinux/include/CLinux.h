@@ -150,3 +150,6 @@ typedef struct {
 enum { CL_OPENS_BATCH = 32 };
 // Takes at most `CL_OPENS_BATCH` opens, and returns their number.
 int cl_opens_take(int group, cl_open *opens);
+
+// Gives the calling thread, and no other, the rights of this user over files, for good.
+int cl_read_files_as(uint32_t uid, uint32_t gid, const uint32_t *groups, size_t count);

@@ -74,11 +74,12 @@ extension RolloutRules {
             })
         {
             rollout.storeFault(.askedBack, earlier: tx.earlier)
-            reverseRollout(&rollout, &tx)
+            LoginTryRules.returnRollout(&rollout, &tx)
             putRollout(rollout, &tx)
             return (rollout.id, false)
         }
-        guard spec.stage || moving.contains(where: { object, to in isWatched(object, to: to, tx.store) }) else {
+        let awaitsSomebody = spec.stage || spec.triesSeeds && !tx.earlier.endsLoginsUnasked
+        guard awaitsSomebody || moving.contains(where: { object, to in isWatched(object, to: to, tx.store) }) else {
             let spec = SigningKeyRules.beginChange(to: moving.map { SourceVersion($0.object.source, $0.to) }, spec, &tx)
             for (object, to) in moving {
                 completeVersion(to, of: object.source, Rollout { $0.spec = spec }, isOfSet: moving.count > 1, &tx)
@@ -119,7 +120,7 @@ extension RolloutRules {
             return !object.hasCredential(version) || object[version: version]?.credential == .prepared
         }
         let isWaiting = rollout.state == .staged || rollout.state == .paused
-        let movesAsAsked = !isWaiting || spec.stage
+        let movesAsAsked = (!isWaiting || spec.stage) && !rollout.isReturning
         return rollout.steps[object.source]?.to == version && movesAsAsked
     }
 
@@ -196,11 +197,13 @@ extension RolloutRules {
                 completeRollout(&old, &tx)
             } else {
                 for step in old.steps where taken.count < StoreLimits.pieces && taken.insert(step.source).inserted {
-                    along.append(SourceVersion(step.source, old.state.isForward ? step.to : step.from))
+                    along.append(
+                        SourceVersion(step.source, old.state.isForward && !old.isReturning ? step.to : step.from))
                 }
                 let lasting = lastingDeploys(of: old, tx.store)
                 deployed.merge(lasting) { $1 }
                 old.state = .superseded
+                old.isReturning = false
                 old.storeFault("rollout \(rolloutID(tx.context)) took over", earlier: tx.earlier)
                 unfreezeVersions(of: old, except: Set(lasting.values.joined().map(\.serviceID)), &tx)
                 abandonVersions(of: old, &tx)
@@ -210,9 +213,11 @@ extension RolloutRules {
         return (along, deployed)
     }
 
-    /// Sets a rollout running, or leaves it `preparing` until hooks have created the new versions' credentials.
+    /// Sets a rollout running, or leaves it `preparing` until the new versions' credentials have been created and tried.
     static func startRollout(_ rollout: inout Rollout, _ tx: inout Transaction) {
+        guard !rollout.isReturning else { return LoginTryRules.continueReturn(&rollout, &tx) }
         guard HookRules.prepareCredentials(of: rollout, &tx) else { return rollout.state = .preparing }
+        guard LoginTryRules.admits(&rollout, &tx) else { return }
         rollout.state = .running
         SigningKeyRules.exposeLeakedKeys(of: rollout, &tx)
         var pace = rollout.pace

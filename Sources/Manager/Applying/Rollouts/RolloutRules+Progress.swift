@@ -23,6 +23,9 @@ extension RolloutRules {
             }
             rollout.state = progress.state
             rollout.storeFault(of: progress, earlier: tx.earlier)
+            if progress.triesLogins {
+                for login in tx.store.rotatingLogins.logins(of: rollout) { LoginTryRules.askForTry(of: login, &tx) }
+            }
         case .completed where isUnderWay && rollout.isAnnouncing: SigningKeyRules.beginSwitching(&rollout, &tx)
         case .completed where isUnderWay:
             completeRollout(&rollout, &tx)
@@ -33,7 +36,7 @@ extension RolloutRules {
                 rollout.storeFault(of: progress, after: "no way back, since \(end); ", earlier: tx.earlier)
             } else {
                 rollout.storeFault(of: progress, earlier: tx.earlier)
-                reverseRollout(&rollout, &tx)
+                LoginTryRules.returnRollout(&rollout, &tx)
             }
         case .rolledBack where rollout.state == .rollingBack:
             rollout.state = .rolledBack
@@ -68,6 +71,7 @@ extension RolloutRules {
         switch (command.action, rollout.state) {
         case (.pause, .preparing), (.pause, .running), (.pause, .monitoring):
             rollout.state = .paused
+            rollout.isReturning = false
             rollout.storeFault("paused by request", earlier: tx.earlier)
         case (.resume, .staged), (.resume, .paused):
             rollout.attempt = tx.index
@@ -79,7 +83,7 @@ extension RolloutRules {
             throw SigningKeyRules.noWayBack(from: rollout)
         case (.abort, let state) where state.isForward:
             rollout.storeFault("aborted by request", earlier: tx.earlier)
-            reverseRollout(&rollout, &tx)
+            LoginTryRules.returnRollout(&rollout, &tx)
         case (.pause, let state) where state.isForward, (.resume, let state) where state.isForward: return outcome
         case (.abort, .rollingBack): return outcome
         case (.pause, _), (.resume, _), (.abort, _):
@@ -95,6 +99,7 @@ extension RolloutRules {
     /// Sends the tasks back to the old versions. This is a new `attempt`, so their earlier reports no longer count.
     static func reverseRollout(_ rollout: inout Rollout, _ tx: inout Transaction) {
         rollout.state = .rollingBack
+        rollout.isReturning = false
         rollout.attempt = tx.index
         unfreezeVersions(of: rollout, &tx)
         abandonVersions(of: rollout, &tx)
@@ -162,7 +167,10 @@ extension RolloutRules {
                 SigningKeyRules.beginOverlap(&standing, spec, hadTasks: rollout != .none, at: tx.time)
                 if spec?.leaked == true { SigningKeyRules.exposeOthers(than: number, in: &object) }
             }
-            if hasHooks { object[version: standing.previous]?.hook?.retireAfter = standing.overlapEnd }
+            if hasHooks {
+                object[version: standing.previous]?.hook?.retireAfter = standing.overlapEnd
+                object[version: standing.previous]?.hook?.sessionCounter = 0
+            }
             if !tx.earlier.lacksKeptCredentials {
                 if let index = object.versions.index(ofVersion: number), object.versions[index].rolledBack {
                     object.versions[index].rolledBack = false

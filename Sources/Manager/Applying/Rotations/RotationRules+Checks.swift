@@ -38,6 +38,7 @@ extension RotationRules {
             check.refusals = old.refusals
             check.strangers = old.strangers
             check.listedKeys = old.listedKeys
+            check.asksNoPassword = old.asksNoPassword
         }
         check.asked = old.asked == result.since ? .zero : old.asked
         check.fault = check.fault?.bounded
@@ -47,8 +48,10 @@ extension RotationRules {
         {
             secret.rotation?.storeRemark(nil, earlier: tx.earlier)
         }
-        let isQuiet =
-            check.outcome == .unspecified && check.strangers.isEmpty && check.warning.isEmpty && check.asked == .zero
+        let hasRemark =
+            !check.strangers.isEmpty || !check.warning.isEmpty || !check.otherLogins.isEmpty
+            || check.asksNoPassword
+        let isQuiet = check.outcome == .unspecified && !hasRemark && check.asked == .zero
         secret.lastCheck = isQuiet && !secret.traits.isPublished ? nil : check
         tx.put(secret)
         if secret.traits.isPublished { IssuerRules.noticeCheck(of: secret, &tx) }

@@ -24,7 +24,7 @@ enum HookRules {
             RolloutRules.leaveRollout(secret, &tx)
             secret.standing?.rolloutID = .none
             // A retire that has failed is tried again at once.
-            for version in secret.versions where version.mayHaveCredential || version.hasFailedRetire {
+            for version in secret.versions where version.mayHaveCredential || version.isRetiredInDoubt {
                 secret.releaseCredential(of: version.number, tx.context)
             }
             secret.rotation?.cancelRun(tx.context)
@@ -34,7 +34,7 @@ enum HookRules {
     }
 
     /// Makes `retire` due for the old credentials of a driver's set, at a user's request. It waits neither for the
-    /// overlap nor for tasks that may still use them; only pinned versions are spared.
+    /// overlap nor for anybody who may still use them. Only pinned versions are spared, and logins without a working successor.
     static func retireOldCredentials(of id: SecretID, _ tx: inout Transaction) throws(Failure) -> Outcome {
         guard let head = tx.store.secrets[id].map(tx.store.head(of:)) else { throw SecretRules.notFound("secret", id) }
         if var key = tx.store.secrets[id], tx.store.traits(of: key).hasTwoRounds,
@@ -60,8 +60,8 @@ enum HookRules {
             }
             for version in secret.versions where version.number != secret.completed && !pinned.contains(version.number)
             {
-                if version.mayHaveCredential || version.hasFailedRetire {
-                    secret.releaseCredential(of: version.number, tx.context)
+                if version.mayHaveCredential || version.isRetiredInDoubt {
+                    secret.releaseCredential(of: version.number, after: LoginEnding(), tx.context)
                 }
             }
             tx.put(secret)
@@ -80,7 +80,9 @@ enum HookRules {
         tx.edit(release.source, revising: .object) { object, tx in
             if object.overlapEnd.map({ $0 <= tx.time }) == true { object.standing?.overlapEnd = .zero }
             for version in unneeded where version.hook?.retireAfter ?? .zero <= tx.time {
-                object.releaseCredential(of: version.number, tx.context)
+                var ending = LoginEnding()
+                ending.sessions = version.exposed ? nil : release.sessions
+                object.releaseCredential(of: version.number, after: ending, tx.context)
             }
             VersionRules.pruneVersions(&object, tx.store)
         }
@@ -126,6 +128,10 @@ enum HookRules {
             RotationRules.recordCheck(result, &tx)
             return outcome
         }
+        if result.loginTry != nil {
+            LoginTryRules.recordTry(result, &tx)
+            return outcome
+        }
         guard var secret = tx.store.secrets[result.secretID], let version = secret[version: result.version],
             version.hasDueHook,
             var status = version.hook, status.since == result.since
@@ -135,13 +141,22 @@ enum HookRules {
         status.state = status.state == .preparing ? (isDone ? .prepared : .doubtful) : (isDone ? .retired : .retiring)
         status.storeFault(of: result, earlier: tx.earlier)
         status.error = result.error.prefix(bytes: StoreLimits.noteBytes)
+        if version.isRotatingLogin, !tx.earlier.endsLoginsUnasked { status.followLogin(after: result, at: tx.time) }
         secret[version: result.version]?.hook = status
         if !tx.earlier.lacksRotationEvidence, status.state == .retired, result.version == secret.standing?.previous {
             secret.standing?.retired = tx.time
         }
         VersionRules.pruneVersions(&secret, tx.store)
         tx.put(secret)
-        if result.error.isEmpty { RotationRules.noteWorkingSeeds(of: secret, begun: result.since, &tx) }
+        if let check = result.reprieve?.successor {
+            RotationRules.recordCheck(
+                HookResult {
+                    $0.secretID = secret.id
+                    $0.credentialCheck = check
+                }, &tx)
+        } else if result.error.isEmpty {
+            RotationRules.noteWorkingSeeds(of: secret, begun: result.since, &tx)
+        }
         guard var rollout = tx.store.activeRollout(of: secret), rollout.state == .preparing else { return outcome }
         if status.state == .doubtful, rollout.steps[secret.source]?.to == result.version {
             RotationRules.noticeFailedPrepare(result, in: rollout, &tx)
@@ -179,6 +194,9 @@ extension Secret {
 extension StoredVersion {
     var hasFailedRetire: Bool { credential == .retiring && hook?.error.isEmpty == false }
 
+    /// Whether `retire` is due but may not happen: it has failed, or the server's sessions may prevent it.
+    fileprivate var isRetiredInDoubt: Bool { hasFailedRetire || hook?.ending?.sessions != nil }
+
     fileprivate func isEndedLease(at time: Timestamp) -> Bool {
         obtained.map { $0.isLease && $0.expires != .zero && $0.expires <= time } == true
     }
@@ -198,16 +216,51 @@ extension Versioned {
 
     /// Makes `retire` due. A credential that belongs to the set's head, or to another version too, must stay on the
     /// server, so this version only counts as retired.
-    fileprivate mutating func releaseCredential(of number: UInt64, _ at: ApplyContext) {
+    ///
+    /// - Parameter ending: what the server of a rotating login is asked first.
+    fileprivate mutating func releaseCredential(of number: UInt64, after ending: LoginEnding? = nil, _ at: ApplyContext)
+    {
         let isShared = self[version: number]?.obtained.map { own in
             own.driver == nil
                 || versions.contains {
                     $0.number != number && $0.mayHaveCredential && $0.obtained?.handle == own.handle
                 }
         }
-        self[version: number]?.hook = HookStatus {
-            $0.state = isShared == true ? .retired : .retiring
-            $0.since = at.index
+        var status = HookStatus()
+        // A login that could not be prepared has reached no task. One that may get a reprieve keeps its record.
+        if let ending, let version = self[version: number], version.isValidLogin || version.hook?.ending != nil,
+            isShared != true, !at.earlier.endsLoginsUnasked
+        {
+            status = version.hook ?? status
+            status.ending = ending
+            status.tries = []
+            status.fault = nil
+        }
+        status.state = isShared == true ? .retired : .retiring
+        status.since = at.index
+        self[version: number]?.hook = status
+    }
+}
+
+extension HookStatus {
+    /// Completes the status of a rotating login, whose `state` is that after `result`.
+    fileprivate mutating func followLogin(after result: HookResult, at time: Timestamp) {
+        if let reprieve = result.reprieve {
+            state = .prepared
+            ending = nil
+            retireAfter = max(retireAfter, reprieve.again)
+            sessionCounter = reprieve.sessionCounter
+            if !reprieve.sessionFrom.isEmpty { sessionFrom = reprieve.sessionFrom }
+        } else if state == .prepared {
+            // `prepare` ends with a try.
+            ownTry = LoginTry {
+                $0.asked = since
+                $0.answered = time
+            }
+        } else if state == .retired {
+            ending = nil
+            savedIn = []
+            sessionFrom = ""
         }
     }
 }

@@ -39,7 +39,12 @@ enum TaskRules {
             if isNewlyAssigned, !tx.earlier.lacksKeptData {
                 KeptDataRules.recordShares(of: task, &tx)
             }
-            if task.hasEnded, !before.hasEnded { HomeRules.settleHomes(of: task, &tx) }
+            if task.hasEnded, !before.hasEnded {
+                HomeRules.settleHomes(of: task, &tx)
+                SavedLoginRules.noticeEnd(of: task, change.status?.loginFindings, &tx)
+            } else if let findings = change.loginFindings, task.isActive {
+                SavedLoginRules.recordFindings(findings, of: task, &tx)
+            }
             // The task of a removed service is forgotten here: no later command would remove it.
             let isUnwanted = task.desired == .remove && tx.store.services[task.serviceID] == nil
             if change.remove || isUnwanted, !task.isAlive {
@@ -128,6 +133,7 @@ enum TaskRules {
         var status = status
         status.message = status.message.prefix(bytes: Limits.sentenceBytes)
         status.error = status.error.prefix(bytes: Limits.sentenceBytes)
+        status.loginFindings = nil
         if isExplanation {
             guard status.message != task.status?.message || status.error != task.status?.error else { return }
         } else if status.state == .shutdown, status.error.isEmpty {

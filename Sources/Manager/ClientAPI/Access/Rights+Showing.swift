@@ -89,6 +89,11 @@ extension Rights {
             cut.holding = shown.holding
             cut.using = shown.using
         }
+        // A holder may be a task of another stack.
+        if shown.services.contains(where: { !sees(serviceOrTaskOf: $0) }) {
+            cut.loginHolders = cut.loginHolders.map(\.withoutNames)
+            for index in secret.versions.indices { cut.secret?.versions[index].hook?.savedIn = [] }
+        }
         cut.services = shown.services.filter(sees(serviceOrTaskOf:))
         cut.seedOf = shown.seedOf.filter { name in store.secret(named: name).map { sees($0) } == true }
         cut.set = cut.set.filter { sees($0.source) }

@@ -73,15 +73,23 @@ extension Planner {
     func planReleases(_ view: PlanView, _ plan: inout Plan) {
         for source in view.store.releasableSources {
             guard plan.releases.count < PlanLimits.changes else { return plan.isPartial = true }
-            guard let object = view.store.versioned(source), view.store.credentialNeeds.nextRelease(of: object) != nil
-            else { continue }
-            let opened = view.store.versionReaders.openedCredentials(of: object, ledger: view.ledger)
+            guard let object = view.store.versioned(source), view.store.credentialNeeds.isAtRest(object) else {
+                continue
+            }
+            var opened = view.store.versionReaders.openedCredentials(of: object, ledger: view.ledger)
+            let secret = object as? Secret
+            if let secret {
+                planFindings(about: secret, view, &plan)
+                let held = view.store.loginHolds.holds(on: secret, observed: view.observed).map(\.version)
+                opened = Set(opened + held).sorted()
+            }
             guard let time = view.store.credentialNeeds.nextRelease(of: object, sparing: opened) else { continue }
             guard time <= view.time else {
                 plan.wake(at: time)
                 continue
             }
-            if view.store.traits(of: source).hasTwoRounds, let end = view.stoppingOrphan(using: source)?.end {
+            let harmsOrphans = view.store.traits(of: source).hasTwoRounds || !object.oldCredentials.isEmpty
+            if harmsOrphans, let end = view.stoppingOrphan(using: source)?.end {
                 plan.wake(at: end)
                 continue
             }
@@ -92,7 +100,20 @@ extension Planner {
                     $0.opened = opened
                     $0.revision = object.meta?.revision ?? .zero
                     $0.rolloutID = object.standing?.rolloutID ?? .none
+                    guard let secret, !view.store.earlier.endsLoginsUnasked,
+                        secret.oldCredentials.contains(where: \.isValidLogin)
+                    else { return }
+                    $0.sessions = view.store.loginHolds.sessionRule(of: secret, ledger: view.ledger)
                 })
+        }
+    }
+
+    /// Has the store remember what the searches of running tasks have found, so that it outlasts the tasks and this leader.
+    private func planFindings(about secret: Secret, _ view: PlanView, _ plan: inout Plan) {
+        for case (let task, let findings?) in view.store.loginSearches.answers(about: secret, observed: view.observed)
+        where view.store.loginSearches.isNews(findings, of: task, about: secret) {
+            guard !plan.isFull else { return plan.isPartial = true }
+            plan.editChange(task.id) { $0.loginFindings = findings }
         }
     }
 

@@ -87,13 +87,32 @@ struct RolloutSupervisor {
     /// The progress to commit; `nil`: there is none now.
     mutating func decideRollout() -> RolloutProgress? {
         if rollout.state == .rollingBack { superviseRollback() } else { superviseBatches() }
+        awaitLoginTries()
         let hasChanged =
             progress.state != rollout.state || progress.settles || progress.reachesAll || !progress.batch.isEmpty
-            || !progress.troubles.isEmpty || hasNewReasonToWait
+            || !progress.troubles.isEmpty || hasNewReasonToWait || progress.triesLogins
         guard hasChanged else { return nil }
         progress.unreachable = unreachableTasks
         if progress.state == .completed { progress.opened = lastOpens }
         return progress
+    }
+
+    /// Holds the next batch or the completion back until the server has just accepted the new logins. Tasks without a health
+    /// check would not show that a restored database lacks them.
+    private mutating func awaitLoginTries() {
+        guard progress.state == .completed || progress.reachesAll || !progress.batch.isEmpty else { return }
+        let logins = view.store.rotatingLogins
+        let tries = logins.logins(of: rollout).map { logins.latestTry(of: $0) ?? LoginTry() }
+        let earliest = progress.state == .completed ? rollout.batches.last?.index ?? .zero : .zero
+        let isTried = tries.allSatisfy { [view] tried in
+            let isRecent = view.time <= tried.answered.adding(milliseconds: PlanLimits.loginTryMilliseconds)
+            return isRecent && !view.isAhead(tried.answered) && tried.asked > earliest && !tried.outcome.deniesLogin
+        }
+        guard !isTried else { return }
+        progress.state = progress.state == .completed && !rollout.isAnnouncing ? .monitoring : rollout.state
+        progress.reachesAll = false
+        progress.batch = []
+        progress.triesLogins = !tries.contains { $0.isDue && $0.asked != .zero }
     }
 
     /// For each of the rollout's steps, when the last task opened the new version's file; zero: not all are known to

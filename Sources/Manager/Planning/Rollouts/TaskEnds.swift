@@ -182,8 +182,6 @@ extension StoredTask {
     /// Whether the task's restart condition makes a clean end its last.
     fileprivate var isMeantToEnd: Bool { kind == .job || spec.isMeantToEnd }
 
-    /// The entry that created the task; after all others for one that the present plan creates.
-    var creation: Index { meta?.specRevision ?? Index(.max) }
 }
 
 extension [StoredTask] {

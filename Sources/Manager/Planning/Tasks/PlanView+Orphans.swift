@@ -17,7 +17,7 @@ extension PlanView {
         return time < end ? end : nil
     }
 
-    /// The wait for an orphan that may still be stopping with a signing key's old files; `nil`: there is none.
+    /// The wait for an orphan that may still be stopping with a secret's old files; `nil`: there is none.
     func stoppingOrphan(using key: Source) -> KeyProgress.Obstacle? {
         for service in store.serviceIDs(using: key) {
             for row in store.sharedTasks(of: service) where row.value.state == .orphaned {
@@ -30,12 +30,13 @@ extension PlanView {
 
 extension Orchestrator {
     /// Whether an ended task must stay in the store, as the only record that its program may still run: the successors
-    /// of a migration and of an unseen writer wait for that, and so do the next keys of a signing key.
+    /// of a migration and of an unseen writer wait for that, and so do old credentials and the next keys of a signing key.
     mutating func keepsRecord(of task: StoredTask) -> Bool {
         if task.isStep, view.store.silentNode(of: task) != nil { return true }
         if view.store.unseenWriter(task) != nil { return true }
+        if view.store.loginHolds.mayHoldCredential(task) { return true }
         guard view.store.signingKeys.isOrphanWithKey(task) else { return false }
-        guard let end = view.stopEnd(ofOrphan: task) else { return view.store.mayRunOnDownNode(task) }
+        guard let end = view.stopEnd(ofOrphan: task) else { return view.store.mayRunUnseen(task) }
         plan.wake(at: end)
         return true
     }

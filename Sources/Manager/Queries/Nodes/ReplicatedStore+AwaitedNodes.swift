@@ -16,6 +16,9 @@ extension ReplicatedStore {
         return task.hasEnded && status.since > task.status?.since ?? .zero ? nil : node.name
     }
 
+    /// Whether a task may still use its secrets on a node that is down, and that nobody has declared lost.
+    package func mayRunUnseen(_ task: StoredTask) -> Bool { mayRunOnDownNode(task) && silentNode(of: task) != nil }
+
     /// Why a task's successor must wait, if the task may be writing data on a node that is down, and an upgrade has left
     /// the usual rules without their facts (M12). `nil`: those rules decide.
     ///

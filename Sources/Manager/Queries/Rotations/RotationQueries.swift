@@ -140,7 +140,8 @@ package struct RotationQueries {
     /// a request, or counts a refused login.
     package func differsFromStored(_ result: CredentialCheck, of secret: Secret) -> Bool {
         let old = secret.lastCheck ?? CredentialCheck()
-        if old.asked != .zero || result.renews
+        let hasNewsOfPasswords = result.outcome == .unspecified && old.asksNoPassword != result.asksNoPassword
+        if old.asked != .zero || result.renews || hasNewsOfPasswords
             || secret.rotation?.hasRestoredRemark == true
         {
             return true

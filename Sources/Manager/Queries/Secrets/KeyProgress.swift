@@ -32,7 +32,8 @@ package struct KeyProgress {
 
     /// The first task that may lack the keys that it is due; `nil`: there is none. A task without a node will start with them.
     package func missingTask(of key: Source, ledger: [TaskID: [HeldVersion]]) -> Obstacle? {
-        if let task = store.absentTask(using: key) { return .absent(task) }
+        let all = store.serviceIDs(using: key).lazy.flatMap(store.sharedTasks(of:)).map(\.value)
+        if let task = all.first(where: store.mayRunUnseen) { return .absent(task) }
         let behind = store.tasks(using: key).first { task in
             guard task.nodeID != .none, store.condition(of: task.nodeID)?.isDown == false, task.spec.follows([key]),
                 let due = store.versionChoice.dueVersion(of: key, for: task)
@@ -68,7 +69,7 @@ package struct KeyProgress {
         switch obstacle {
         case .absent(let task):
             return "task \(task.name) may still run without the new key on \(nodeName(of: task)), which is down; "
-                + "bring that node back, or conclave node rm \(nodeName(of: task))"
+                + "bring that node back; or, if its host is off: conclave node lost \(nodeName(of: task))"
         case .stopping(let task, let end):
             return "no task signs with the new key until \(end.wholeSecondsText), since \(nodeName(of: task)) "
                 + "has returned, and may still be stopping the task \(task.name) that it had"

@@ -13,6 +13,9 @@ import Store
 extension ProblemFinder {
     /// How long after a rollout's end a program may take to open its new file.
     private static let readingMilliseconds: UInt64 = 5000
+    /// How long a node may take to search a task's files for a saved login.
+    private static let searchMilliseconds: UInt64 = 60_000
+    private static let rewriteMilliseconds: UInt64 = 3000
 
     /// The problems of all three kinds. A secret gets `credential-lost` only once, although two searches can find it.
     var credentialProblems: [Problem] {
@@ -25,7 +28,9 @@ extension ProblemFinder {
 
     /// Reports a due call of a hook whose last attempt to retire a version has failed.
     private func failedRetire(_ call: HookCall) -> Problem? {
-        guard let secret = store.secrets[call.secret], var fault = secret[version: call.version]?.hook?.fault else {
+        guard call.program != .trial, let secret = store.secrets[call.secret],
+            var fault = secret[version: call.version]?.hook?.fault
+        else {
             return nil
         }
         fault.output = fault.output.asOneSentence
@@ -69,6 +74,45 @@ extension ProblemFinder {
                 + (reader == nil ? "" : "; or, to retire it anyway: conclave secret retire \(object.name)"))
     }
 
+    /// Reports an old credential that stays valid for a file, a session or a silent node. `login-refused` tells of a successor
+    /// that does not work.
+    private func heldCredential(of secret: Secret) -> Problem? {
+        guard secret.head.isEmpty, store.credentialNeeds.isAtRest(secret) else { return nil }
+        let changed = lastChange(of: secret)
+        let start = store.rollouts[secret.standing?.rolloutID ?? .none]?.meta?.created ?? changed
+        let found = store.loginHolds.holds(on: secret, observed: observed.tasks).first { number, hold in
+            let due = max(changed, secret[version: number]?.hook?.retireAfter ?? .zero)
+            return switch hold {
+            case .noSuccessor: false
+            case .search(let task):
+                max(due, observed.begun, observed.status(of: task).since).adding(milliseconds: Self.searchMilliseconds)
+                    <= time
+                    && observed.status(of: task).state == .running
+            // The next task may be about to rewrite the file that its predecessor has left.
+            case .saved(let file):
+                due <= time && (file.since < start || changed.adding(milliseconds: Self.rewriteMilliseconds) <= time)
+            case .silentTask: due <= time
+            case .session: true
+            }
+        }
+        guard let (number, hold) = found else { return nil }
+        let holder = store.loginHolds.holder(hold, of: number, in: secret)
+        return Problem(
+            .credentialKept, ProblemObject(secret), since: changed,
+            "the old credential of \(secret.name)@\(number) stays valid, since \(holder.reason)", try: holder.advice)
+    }
+
+    /// Reports a signing key whose overlap is over, and that stays accepted for a task on a node that is down.
+    private func overdueKey(_ object: some Versioned) -> Problem? {
+        guard let key = object as? Secret, store.traits(of: key).hasTwoRounds,
+            let due = store.credentialNeeds.nextRelease(of: key), due <= time,
+            let holder = store.loginHolds.keyHolder(of: key, observed)
+        else { return nil }
+        return Problem(
+            .versionsKept, ProblemObject(key), since: due,
+            "the old key of \(key.name) stays accepted, since \(holder.reason)", try: holder.advice)
+    }
+
     /// Reports the credentials that no longer work, although they are the last that a running task has opened.
     private var lostCredentials: [Problem] {
         let sources = Set(observed.ledger.values.joined().filter(\.hasOpenedOther).map(\.secretID))
@@ -91,7 +135,8 @@ extension ProblemFinder {
     /// Says why an object's old versions have not been released: a task may use their credential, or their release is
     /// more than a minute late because a task has not confirmed the new version.
     private func keptVersions(of object: some Versioned) -> Problem? {
-        if let kept = keptCredential(of: object) { return kept }
+        if let held = (object as? Secret).flatMap(heldCredential) { return held }
+        if let kept = keptCredential(of: object) ?? overdueKey(object) { return kept }
         guard
             let due = store.credentialNeeds.nextRelease(
                 of: object, sparing: store.versionReaders.openedCredentials(of: object, ledger: observed.ledger)),

@@ -34,7 +34,14 @@ extension ProblemFinder {
             let server = login.boundServices.first.flatMap(store.service(boundAs:)),
             let program = server.spec?.task?.program
         else { return nil }
-        let users = DatabaseServer(kind, variables: program.variables).accounts.filter { account in
+        let accounts = DatabaseServer(kind, variables: program.variables).accounts
+        if let check = login.lastCheck, check.asksNoPassword, !accounts.isEmpty {
+            return Problem(
+                .oldPasswordWorks, ProblemObject(server), since: check.since,
+                "\(server.name) asks for no password, so every old one still works: its pg_hba.conf has the method trust",
+                try: "\(DatabaseServer.trustRemedy(for: server.name)); then conclave secret check \(login.name)")
+        }
+        let users = accounts.filter { account in
             program.secret(inVariable: account.variable).flatMap { store.secret($0.secretID) }?.wasPlainText == true
         }
         guard let account = users.last else { return nil }

@@ -70,10 +70,19 @@ struct LastRotation {
     }
 
     private var verified: Milestone {
-        standing.replaced == .zero ? .notKnown : standing.isVerified ? .at(standing.replaced) : .skipped
+        if isPassedOver { return .pending }
+        return standing.replaced == .zero ? .notKnown : standing.isVerified ? .at(standing.replaced) : .skipped
+    }
+
+    /// Whether a file or a session shows that a program works with an earlier login, whatever it was given or has opened.
+    private var isPassedOver: Bool {
+        store.head(of: secret).oldCredentials.contains { version in
+            version.hook.map { !$0.sessionFrom.isEmpty || $0.savedIn.contains { !$0.path.isEmpty } } == true
+        }
     }
 
     private var opened: Milestone {
+        if isPassedOver { return .pending }
         if standing.opened != .zero { return .at(standing.opened) }
         if standing.replaced != .zero, standing.rolloutID == .none { return .skipped }
         switch store.versionReaders.lastOpen(of: secret.source, version: secret.completed, ledger: observed.ledger) {

@@ -19,8 +19,8 @@ extension ReplicatedStore {
         return !task.stopsOnPartition
     }
 
-    /// A task that may still run with a secret's old files, because its node is down. The replacement of the authority and
-    /// that of a signing key both wait for it, since the other tasks must go on accepting what it presents.
+    /// A task that may still run with a secret's old files, because its node is down. The replacement of the authority
+    /// waits for it, since the other tasks must go on accepting what it presents.
     package func absentTask(using source: Source) -> StoredTask? {
         serviceIDs(using: source).lazy.flatMap(sharedTasks(of:)).map(\.value).first(where: mayRunOnDownNode)
     }

@@ -15,9 +15,14 @@ package struct CredentialNeeds {
     ///
     /// - Parameter opened: the versions that stay, since running tasks have opened them last.
     package func nextRelease(of object: some Versioned, sparing opened: [UInt64] = []) -> Timestamp? {
-        guard store.activeRollout(of: object).map({ $0.state == .staged }) != false else { return nil }
+        guard isAtRest(object) else { return nil }
         let times = unneededCredentials(of: object, sparing: opened).map { $0.hook?.retireAfter ?? .zero }
         return (times + [object.overlapEnd].compactMap(\.self)).min()
+    }
+
+    /// Whether no rollout is taking tasks to other versions, or has left them half-way.
+    package func isAtRest(_ object: some Versioned) -> Bool {
+        store.activeRollout(of: object).map { $0.state == .staged } != false
     }
 
     /// The old versions whose credentials may still exist although nothing needs them.

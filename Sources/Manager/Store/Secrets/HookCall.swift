@@ -13,6 +13,13 @@ package struct HookCall: Hashable, Sendable {
         case prepare, retire
         /// Tries the present credential again.
         case check
+        /// Tries one version of a rotating login, before tasks get it or before its predecessor ends.
+        case trial
+        /// Lists the sessions of a rotating login that is about to be retired.
+        case sessions
+
+        /// The word that the driver or hook is started with.
+        package var step: String { self == .trial ? Program.check.rawValue : rawValue }
     }
 
     package let secret: SecretID

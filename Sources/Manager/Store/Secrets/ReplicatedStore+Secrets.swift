@@ -111,7 +111,7 @@ extension ReplicatedStore {
                     secret: secret.id, version: version.number,
                     program: version.credential == .preparing ? .prepare : .retire,
                     since: version.hook?.since ?? .zero)
-            }
+            } + secret.dueTries
         }
     }
 

@@ -10,7 +10,17 @@ import Model
 // A hook is due for as long as the state says so, under any leader.
 
 extension Secret {
-    var hasDueHook: Bool { versions.haveHooks && versions.contains(where: \.hasDueHook) }
+    var hasDueHook: Bool {
+        versions.haveHooks && versions.contains { $0.hasDueHook || $0.hook?.tries.contains(where: \.isDue) == true }
+    }
+
+    var dueTries: [HookCall] {
+        versions.flatMap { version in
+            (version.hook?.tries ?? []).filter(\.isDue).map {
+                HookCall(secret: id, version: version.number, program: .trial, since: $0.asked)
+            }
+        }
+    }
 }
 
 extension StoredVersion {

@@ -46,6 +46,8 @@ struct MariaDBRotator: UserRotator {
     private let databases: [String]
 
     var product: String { client.product }
+    /// An account either has a password and asks for it, or has none.
+    var asksNoPassword: Bool { false }
 
     init(_ run: DriverRun) throws(Failure) {
         self.run = run
@@ -70,7 +72,9 @@ struct MariaDBRotator: UserRotator {
     func obtain() throws(Failure) -> [UInt8] {
         try run.checkFields(offered: ["username"], needed: "username")
         if !run.precedesServer { try checkRights() }
-        let login = Login(name: Login.newName(after: run.quotable("database")), password: Login.randomText(32))
+        let login = Login(
+            name: Login.newName(after: run.quotable("database")),
+            password: Login.randomText(LoginContract.passwordLength))
         return try login.offer(to: run, handle: login.name)
     }
 

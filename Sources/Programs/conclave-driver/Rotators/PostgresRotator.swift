@@ -50,7 +50,8 @@ struct PostgresRotator: UserRotator {
             try checkRights()
             try reportDoubts()
         }
-        let login = Login(name: Login.newName(after: run.quotable("role")), password: Login.randomText(32))
+        let login = Login(
+            name: Login.newName(after: run.quotable("role")), password: Login.randomText(LoginContract.passwordLength))
         return try login.offer(to: run, handle: login.name)
     }
 
@@ -174,6 +175,15 @@ struct PostgresRotator: UserRotator {
 
     func refreshLogin(named name: String) throws(Failure) {
         try client.runScript(copyingRole(to: try Login.inventedName(in: run, handle: name)))
+    }
+
+    /// The image's `POSTGRES_HOST_AUTH_METHOD=trust` leads to that. A client without a password hangs up when it is asked
+    /// for one, so the server counts no failed login.
+    var asksNoPassword: Bool {
+        guard DriverRun.addresses(ofService: access.host) != nil, !access.admin.password.isEmpty,
+            access.clientCertificate == nil
+        else { return false }
+        return (try? client.tryLogin(Login(name: access.admin.name, password: ""))) != nil
     }
 
     /// Waits until the replicas have the new login. One that is delayed on purpose must not stop rotations, so the wait

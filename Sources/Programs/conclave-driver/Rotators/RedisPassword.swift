@@ -1,12 +1,13 @@
 import Bytes
 import Cryptography
+import DriverContract
 
 /// The passwords that the driver gives Redis. Redis knows nothing of a password but its hash, so the driver chooses
 /// passwords whose hashes share a prefix.
 enum RedisPassword {
     static let handleDigits = 16
     private static let hashMark = "c1a"
-    private static let length = 32
+    private static let length = LoginContract.passwordLength
 
     static func invent() -> String {
         var password = Array(Login.randomText(length).utf8)

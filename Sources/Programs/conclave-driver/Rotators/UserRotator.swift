@@ -18,6 +18,8 @@ protocol UserRotator: Driver {
     func listSessions(of login: String) throws(Failure) -> LoginSessions
     /// Gives a user what has changed, since it was created, in the account that it stands for.
     func refreshLogin(named name: String) throws(Failure)
+    /// Whether the server lets its administrator in without a password, although that account has one.
+    var asksNoPassword: Bool { get }
 }
 
 extension UserRotator {
@@ -52,6 +54,7 @@ extension UserRotator {
         }
         try run.report(.handles, logins.joined(separator: "\n"))
         try run.reportOtherLogins(listOtherLogins)
+        if asksNoPassword { try run.report(.open, "yes") }
         do throws(Failure) {
             guard logins.contains(login.name) else {
                 throw Failure("\(product) no longer has its user, or does not let it log in", exit: .gone)

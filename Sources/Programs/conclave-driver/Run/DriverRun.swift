@@ -6,7 +6,9 @@ import Text
 /// The inputs that the leader gives to one run, and the files for its results. All of its folders are in memory.
 struct DriverRun {
     /// The files of `$CONCLAVE_OUTPUT`.
-    enum Detail: String { case handle, kind, expires, refresh, warning, handles, renew, rest, roots, sessions, others }
+    enum Detail: String {
+        case handle, kind, expires, refresh, warning, handles, renew, rest, roots, sessions, others, open
+    }
 
     let driver: String
     let handle = variable("CONCLAVE_HANDLE")
@@ -16,7 +18,7 @@ struct DriverRun {
     /// Whether the secret has no version from this driver yet.
     let isNew = !variable(StoreContract.isNew).isEmpty
     /// Whether `check` is to make a lost login again, whatever the setting `remake` says: a rollback needs that login.
-    let mustRemake = variable("CONCLAVE_REMAKE") == "yes"
+    let mustRemake = variable(LoginContract.remakes) == "yes"
     /// The fields that are requested in addition to the main value.
     let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
     /// Those of `fields` that the source may lack.
@@ -198,7 +200,7 @@ extension DriverRun {
 
     /// Reports the server's logins that no driver has made, if the leader asks and the administrator may list them.
     func reportOtherLogins(_ list: () throws(Failure) -> [String]) throws(Failure) {
-        guard Self.variable("CONCLAVE_LISTS_OTHERS") == "yes" else { return }
+        guard Self.variable(LoginContract.listsOthers) == "yes" else { return }
         let names: [String]
         do { names = try list() } catch {
             guard error.exit != .away else { throw error }

@@ -21,6 +21,9 @@ enum CompromisedCommand {
 
             An identity token can't be replaced, so the command says until when the node's copy works.
 
+            A database login that the node held ends once it is replaced, even if a program has saved it. The command \
+            lists such programs first, and later the server's logins that no driver has made, since a thief may have added one.
+
             The command lists the secrets that you must replace yourself and the services that are pinned to a \
             version, and exits with code 10 if there are any. From then on, rolling back to a version that the node \
             held requires --force. A manager could decrypt every secret, and must be demoted first.
@@ -33,7 +36,6 @@ enum CompromisedCommand {
         let isDry = session.parsed.has("dry-run")
         var replacement = try ValueReplacement(because: "node \(reference) was compromised", node: reference, session)
         let node = try drainNode(reference, isDry: isDry, session)
-        if !isDry { _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.compromised = reference })) }
         let list = ListObjects {
             $0.filters = [
                 Filter {
@@ -42,6 +44,9 @@ enum CompromisedCommand {
                 }
             ]
         }
+        guard case .secrets(let held)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
+        try replacement.warnOfLockouts(from: held.secrets)
+        if !isDry { _ = try session.askDaemon(.changeCluster(ChangeCluster { $0.compromised = reference })) }
         guard case .secrets(let exposed)? = try session.askDaemon(.listSecrets(list)).result else { throw .unexpected }
         let code = replacement.stageValues(of: exposed.secrets)
         if exposed.secrets.isEmpty {
@@ -49,6 +54,7 @@ enum CompromisedCommand {
         } else {
             replacement.showActions()
         }
+        if !isDry { OldLogins(session: session).listOtherLogins(atServersOf: exposed.secrets) }
         let left = replacement.left + replacement.warnOfPins(to: exposed.secrets)
         adviseNextCommands(for: node, then: replacement.nextCommand, session)
         return code != 0 ? code : left > 0 || isDry && !exposed.secrets.isEmpty ? Session.changesPending : 0

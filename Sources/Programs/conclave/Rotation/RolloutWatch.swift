@@ -18,10 +18,12 @@ struct RolloutWatch {
     /// - Parameters:
     ///   - isRollbackAsked: whether the user asked for a rollback, which is then not a failure.
     ///   - services: those whose causes are shown while the rollout is slow, and when it fails.
-    /// - Returns: the exit code: 11 if it was rolled back. Failures have already been reported.
+    ///   - awaitsVerdicts: `false`: the command has more to wait for, or replaces no login.
+    /// - Returns: the exit code: 11 if it was rolled back, and 10 if it is paused or an old login is still in use. Failures
+    ///   have already been reported.
     static func followRollout(
         _ id: RolloutID, isRollbackAsked: Bool = false, isQuiet: Bool = false, explaining services: [String] = [],
-        _ session: Session
+        awaitsVerdicts: Bool = true, _ session: Session
     ) throws(Failure) -> Int32 {
         Output.leaveOnInterrupt(saying: "\nThe rollout continues. See `conclave secret rollout ls`.\n")
         var watch = RolloutWatch()
@@ -39,6 +41,7 @@ struct RolloutWatch {
             isFirst = false
             if !isQuiet, !session.parsed.has("quiet") { watch.showRollout(shown, session) }
             if last.state.hasEnded || last.state == .paused || last.state == .staged { return nil }
+            if last.state == .preparing, slow <= .now { try checkServersRun(of: last, session) }
             let news = slow <= .now ? session.causes.news(ofServices: services, isLast: false) : ""
             if !news.isEmpty { watch.block = RedrawnBlock() }
             session.printNotes(news)
@@ -65,8 +68,8 @@ struct RolloutWatch {
         }
         switch last.state {
         case .completed:
-            warnOfOldReaders(of: last, session)
-            return 0
+            let replacesLogin = warnOfOldReaders(of: last, session)
+            return replacesLogin && awaitsVerdicts ? OldLogins(session: session).awaitVerdicts(after: last) : 0
         case .rolledBack where isAsked:
             guard last.hasFailedBack else { return 0 }
             let why = "a task has not switched to the earlier version"
@@ -76,6 +79,9 @@ struct RolloutWatch {
             let advice = "repair the hook, then: conclave secret update \(last.name)"
             session.reportFailure(
                 Failure(.unspecified, "\(last.name) is stored, but has no credential", why: last.message, try: advice))
+            return Convergence.rolledBack
+        case .rolledBack where last.hasRefusedSeed:
+            session.reportFailure(last.seedFailure)
             return Convergence.rolledBack
         case .rolledBack:
             session.reportFailure(
@@ -97,13 +103,30 @@ struct RolloutWatch {
         }
     }
 
+    /// Nothing is prepared or tried while the server's stack is stopped, which may be for days.
+    private static func checkServersRun(of rollout: Rollout, _ session: Session) throws(Failure) {
+        for step in rollout.steps.prefix(8) where step.secretID != .none {
+            guard let secret = try? SecretCommands.findSecret(step.secretID.description, session).secret,
+                secret.rotation?.isServerStopped == true
+            else { continue }
+            throw Failure(
+                .conflict, "the rollout of \(rollout.name) waits, and continues",
+                why: "the server of \(secret.name) is stopped",
+                try: secret.serverStartAdvice)
+        }
+    }
+
     /// Names the tasks that may go on using an old credential, although they have the new file.
-    private static func warnOfOldReaders(of rollout: Rollout, _ session: Session) {
+    ///
+    /// - Returns: whether the rollout has replaced a credential.
+    private static func warnOfOldReaders(of rollout: Rollout, _ session: Session) -> Bool {
+        var hasCredential = false
         for step in rollout.steps.prefix(8) where step.secretID != .none && step.from != step.to {
             guard let secret = try? SecretCommands.findSecret(step.secretID.description, session).secret,
                 secret.head.isEmpty,
                 secret.hasCredential(step.from) || secret.newest?.obtained?.sole == true
             else { continue }
+            hasCredential = true
             var behind: [(task: StoredTask, line: HeldVersion)] = []
             // A program that was just notified may need a moment to open the file.
             _ = try? session.poll(for: .seconds(2)) { (ask) throws(Failure) in
@@ -128,6 +151,7 @@ struct RolloutWatch {
                         + workload.restartAdvice + ", or give it an on-change")
             }
         }
+        return hasCredential
     }
 
     private static func oldReaderText(_ task: StoredTask, _ line: HeldVersion, others: Int, _ secret: Secret) -> String

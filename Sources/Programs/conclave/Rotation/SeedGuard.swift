@@ -1,6 +1,7 @@
 import CommandLine
 import Meanings
 import Model
+import Wire
 
 /// Guards the secrets with which drivers and hooks log in, and those that a stack has generated once: their servers
 /// would not know a generated value.
@@ -24,5 +25,37 @@ extension ShownSecret {
         throw Failure(
             .unspecified, "secret \(name) was not changed",
             try: "change the password on the server, then store it: conclave secret update \(name)")
+    }
+}
+
+extension Session {
+    /// Waits until the servers have been asked about a seed's new value, and fails if its rollout was given up for that.
+    func awaitSeedTry(in id: RolloutID) throws(Failure) {
+        var rollout = Rollout()
+        let missing = try poll(firstPause: .milliseconds(10)) { (ask) throws(Failure) in
+            let shown = try RolloutCommands.rollout(in: try ask(.listRollouts(objectRequest(id.description))))
+            rollout = shown.rollout ?? Rollout()
+            return rollout.state == .preparing || rollout.state == .rollingBack ? "its server has not answered" : nil
+        }
+        if rollout.hasRefusedSeed { throw rollout.seedFailure }
+        guard let missing, rollout.state == .preparing else { return }
+        throw Failure(
+            .timedOut, "the new value of \(rollout.name) has not been tried yet, and waits", why: missing,
+            try: "conclave secret rollout inspect --wait \(id.short)")
+    }
+}
+
+extension Rollout {
+    /// Whether it was given up before it reached a task, since its value has not worked as a driver's password.
+    var hasRefusedSeed: Bool {
+        spec?.triesSeeds == true && !state.isForward && fault?.reason == .seedUntried
+    }
+
+    var seedFailure: Failure {
+        var cause = fault ?? Fault()
+        cause.output = cause.output.causeAndAdvice.cause
+        return Failure(
+            .conflict, "secret \(name) keeps its value, with which a driver logs in", why: cause.revealed,
+            try: "check the value, and change it at the server first; to store it untried, add --force")
     }
 }

@@ -69,6 +69,7 @@ struct ValueReplacement {
     mutating func noteStaged(_ secret: Secret) {
         guard !leaveIfDataKey(secret) else { return }
         guard secret.newest?.number != secret.completed else {
+            if retiresOldLogins(of: secret) { return }
             left += 1
             return table.append([
                 secret.name, "an old version is pinned, or not retired yet: conclave secret usage \(secret.name)",
@@ -76,6 +77,24 @@ struct ValueReplacement {
         }
         table.append([secret.name, "has a new value that is not rolled out yet"])
         staged.append(secret.name)
+    }
+
+    /// Ends the old logins that were kept for a file or a session: whoever has lost access may know them.
+    ///
+    /// - Returns: whether none is left.
+    private mutating func retiresOldLogins(of secret: Secret) -> Bool {
+        let name = secret.head.isEmpty ? secret.name : secret.head
+        guard !session.parsed.has("dry-run"), let head = try? SecretCommands.findSecret(name, session).secret,
+            head.versions.contains(where: \.isValidLogin)
+        else { return false }
+        let code = session.tryEach([name]) { [session] (name) throws(Failure) in
+            _ = try CredentialCommands.retireOld(of: name, session)
+        }
+        guard code == 0, (try? SecretCommands.findSecret(name, session).secret?.oldCredentials.isEmpty) == true else {
+            return false
+        }
+        table.append([secret.name, "its old logins are retired"])
+        return true
     }
 
     /// Says until when an exposed identity token works. A new token would not end it: only withdrawing the key does.
@@ -172,6 +191,24 @@ struct ValueReplacement {
         }
         if shown.isPlainSeed { return "change it on its server, then: conclave secret update \(secret.name) FILE" }
         return hasRecipe ? nil : "replace it yourself: conclave secret update \(flag)\(secret.name) FILE"
+    }
+
+    /// Lists who may be locked out when these secrets' logins end without the usual questions. Nobody has searched the files
+    /// of a running task for its current login.
+    func warnOfLockouts(from secrets: [ShownSecret]) throws(Failure) {
+        for secret in secrets.compactMap(\.secret) where secret.versions.contains(where: \.isValidLogin) {
+            let shown = try SecretCommands.findSecret(secret.id.description, session)
+            OldLogins(session: session).warnOfLockouts(from: shown) { _ in true }
+            let writers = users.filter { service in
+                let keepsFiles = RotatingLogins.hasWritableMount(service.spec?.task) || !service.keptVolumes.isEmpty
+                return keepsFiles && (service.spec?.task).secretIDs.contains(secret.id)
+                    && !secret.boundServices.contains { $0.service == service.name }
+            }
+            guard !writers.isEmpty, !shown.loginHolders.contains(where: \.isEvidence) else { continue }
+            session.printWarning(
+                "if \(Names.list(writers.map(\.name))) has saved the login of \(secret.name) in its data, put the new one there"
+            )
+        }
     }
 
     /// Warns of references that are pinned to a version, which no rollout changes, and returns their number.

@@ -17,7 +17,8 @@ enum SecretRemoval {
 
             If the secret has hooks, its credential stays valid unless you pass --retire; on a terminal, the command \
             asks whether to retire it. If the secret has a driver, its credentials are retired unless you pass \
-            --retire=false, and the other secrets of its set are removed too.
+            --retire=false, and the other secrets of its set are removed too. If a service has saved one of its logins in a \
+            file, the secret stays, unless you pass one of those two.
 
             Each manager then replaces its log key, so that nothing on its disk can decrypt the value. The command \
             waits up to 5 seconds for that, and lists the managers that have not done it yet.
@@ -50,6 +51,14 @@ enum SecretRemoval {
             }
             // The cluster will refuse this removal, so the credentials must stay valid.
             let isProtected = !deletion.force && ([secret] + set).contains(where: \.traits.keepsValue)
+            if !isProtected, let holder = try OldLogins(session: session).holderAgainstRemoval(of: secret, until: limit)
+            {
+                throw Failure(
+                    .conflict, "secret \(secret.name) stays, and its login stays valid", why: holder.reason,
+                    try:
+                        "to end the login too: conclave secret rm --retire \(secret.name); to leave it valid: --retire=false"
+                )
+            }
             // A driver may be making a credential right now.
             if !isProtected, isValid || secret.spec?.driver != nil, wantsRetirement(shown, session) {
                 limit = try session.removalLimit()
@@ -121,6 +130,12 @@ enum SecretRemoval {
         throws(Failure)
     {
         let reference = secret.id.description
+        if session.parsed.isGiven("retire"), secret.versions.contains(where: \.isValidLogin) {
+            let shown = try SecretCommands.findSecret(reference, session)
+            if !session.hasService(of: shown.services) {
+                OldLogins(session: session).warnOfLockouts(from: shown) { _ in true }
+            }
+        }
         let change = VersionChange { $0.retire = true }
         try session.removeWhenUnused(
             .replaceSecret(

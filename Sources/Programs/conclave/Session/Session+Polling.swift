@@ -58,9 +58,13 @@ extension Session {
     /// Polls for at most two minutes, or a given `--timeout`, until `work`, which the cluster does by itself, is done.
     ///
     /// - Throws: `timedOut`, with what is still missing.
-    func awaitCompletion(of work: String, _ look: (Asking) throws(Failure) -> String?) throws(Failure) {
+    func awaitCompletion(of work: String, within limit: Duration? = nil, _ look: (Asking) throws(Failure) -> String?)
+        throws(Failure)
+    {
         // A node that fell silent during a change of its role counts as away only after about a minute.
-        guard let missing = try poll(for: parsed.isGiven("timeout") ? nil : .seconds(120), look) else { return }
+        guard let missing = try poll(for: parsed.isGiven("timeout") ? nil : limit ?? .seconds(120), look) else {
+            return
+        }
         throw Failure(
             .timedOut, "\(work) is not complete yet, and continues in the background", why: missing,
             try: "conclave status")

@@ -81,6 +81,25 @@ struct PasswordRetirement {
             guard code == 0 else { return code }
         }
         RemainingPasswords(try StackObjects(of: stack, StackNetworks(session), session)).show(session)
+        return checkPasswordsEnded()
+    }
+
+    /// A server that asks for no password still lets the old ones in.
+    ///
+    /// - Returns: the exit code.
+    private func checkPasswordsEnded() -> Int32 {
+        for (name, held) in objects.secrets.sorted(by: { $0.key < $1.key })
+        where held.secret.driverName == DatabaseServer.Kind.postgres.rawValue {
+            guard let server = held.secret.boundServices.first?.service,
+                (try? CredentialCommands.checkNow(name, session))?.lastCheck?.asksNoPassword == true
+            else { continue }
+            session.reportFailure(
+                Failure(
+                    .unspecified, "the old password still works at \(server)",
+                    why: "it asks for no password: its pg_hba.conf has the method trust",
+                    try: DatabaseServer.trustRemedy(for: server)))
+            return Session.changesPending
+        }
         return 0
     }
 

@@ -94,7 +94,7 @@ enum StackCommands {
         var code = try HoldWatch.awaitOrder(of: names, session)
         guard code == 0 else { return code }
         for rollout in rollouts where code == 0 {
-            code = try RolloutWatch.followRollout(rollout, explaining: names, session)
+            code = try RolloutWatch.followRollout(rollout, explaining: names, awaitsVerdicts: false, session)
         }
         guard code == 0 else {
             session.printNote(
@@ -103,6 +103,11 @@ enum StackCommands {
         }
         code = try Convergence.awaitConvergence(for: names, session)
         if code == 0 { try StackDrivers.awaitOrderedValues(of: stack, definition, session) }
+        for id in rollouts where code == 0 {
+            let shown = try? RolloutCommands.rollout(
+                in: try session.askDaemon(.listRollouts(session.objectRequest(id.description))))
+            code = shown?.rollout.map(OldLogins(session: session).awaitVerdicts) ?? 0
+        }
         return code
     }
 
@@ -138,7 +143,8 @@ enum StackCommands {
         }
         guard !session.parsed.has("detach") else { return 0 }
         if reply.rolloutID != .none {
-            let code = try RolloutWatch.followRollout(reply.rolloutID, isRollbackAsked: true, session)
+            let code = try RolloutWatch.followRollout(
+                reply.rolloutID, isRollbackAsked: true, awaitsVerdicts: false, session)
             guard code == 0 else { return code }
         }
         let code = try StackDrivers.awaitRestoredValues(of: drivers, session)

@@ -107,7 +107,7 @@ struct StackDrivers {
             let new = try RotationWatch(session: session, outwaitsLimits: true).awaitRun(
                 of: secret.name, failed: failed)
             guard let rollout = new.rotation?.rolloutID, rollout != .none else { continue }
-            let code = try RolloutWatch.followRollout(rollout, session)
+            let code = try RolloutWatch.followRollout(rollout, awaitsVerdicts: false, session)
             guard code == 0 else { return code }
         }
         return 0

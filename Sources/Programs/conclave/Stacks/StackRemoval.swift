@@ -21,12 +21,15 @@ struct StackRemoval {
             networks that another service uses, data keys, secrets created by x-generate, public certificates with their \
             seeds, and secrets that the last deploy declared as external.
 
+            If a service has saved a login in a file, that login stays valid and its secret is kept, so that the service \
+            works after the next deploy. Pass --retire to end it anyway.
+
             A stopped database can't retire logins. Start its stack first, or pass --retire=false to leave them in its data.
             """,
         flags: [
             Flags.noOutput,
             .boolean("detach", "d", "Do not wait for tasks to stop; objects that they still use are not removed"),
-            .boolean("retire", nil, "Retire the logins that drivers have created (the default)"),
+            .boolean("retire", nil, "Retire all logins that drivers have created, also those that a service has saved"),
         ],
         arguments: [Argument("STACK", .several, offering: [.stacks])]
     ) { session throws(Failure) in
@@ -51,6 +54,8 @@ struct StackRemoval {
         var service: Service?
         /// Set only for a secret whose driver must retire its credentials before the secret is removed.
         var secret: Secret?
+        /// Set for every secret.
+        var stored: Secret?
 
         var key: String { "\(kind) \(name)" }
     }
@@ -92,10 +97,18 @@ struct StackRemoval {
         var limit = try nextLimit()
         var removed = [Removable]()
         var spared = Set<String>()
+        var seedUsers: [String: String] = [:]
         let code = session.tryEach(objects) { (object) throws(Failure) in
             guard !spared.contains(object.key) else {
                 spared.formUnion(object.needs)
                 return session.printNote("Keeping \(object.key), without which a login can't be retired")
+            }
+            if let user = seedUsers[object.key] {
+                return session.printNote("Keeping \(object.key): the driver of \(user) needs it")
+            }
+            if let secret = object.stored, let reason = try reasonToKeepLogin(of: secret, until: limit) {
+                for seed in secret.rotationSpec.seedNames { seedUsers["secret \(seed)"] = secret.name }
+                return session.printNote("Keeping \(object.key): \(reason)")
             }
             let dependents = removed.filter { $0.needs.contains(object.key) }.compactMap(\.service)
             if object.service != nil, !dependents.isEmpty {
@@ -120,6 +133,13 @@ struct StackRemoval {
             try networks.remove(network, until: limit)
         }
         return code == 0 ? last : code
+    }
+
+    private func reasonToKeepLogin(of secret: Secret, until limit: ContinuousClock.Instant) throws(Failure) -> String? {
+        let end = secret.boundServices.isEmpty ? limit : try session.removalLimit()
+        return try OldLogins(session: session).holderAgainstRemoval(of: secret, until: end).map {
+            "its login stays valid, since \($0.reason); conclave secret rm --retire=false removes it"
+        }
     }
 
     private var retiresLogins: Bool { !session.parsed.isGiven("retire") || session.parsed.has("retire") }
@@ -179,6 +199,7 @@ struct StackRemoval {
         for secret in secrets where secret.head.isEmpty && kept[secret.name] == nil {
             var object = Removable(
                 kind: "secret", name: secret.name, operation: .deleteSecret(.named(secret.id.description)))
+            object.stored = secret
             let servers = secret.boundServices.map { "service \($0.service)" }
             // If the server itself uses the secret, each would wait for the other. The server goes first then, and the
             // login is not retired.

@@ -20,6 +20,9 @@ enum OffboardCommand {
             rollout resume". The command lists the secrets that you must replace yourself, such as data keys, and \
             exits with code 10 if there are any. It says until when each identity token that the user could know \
             works. You can repeat it at any time.
+
+            After you have rotated a database login, repeat the command: it ends the old login even if a program has saved \
+            it, and names that program first. It also lists the server's logins that no driver has made.
             """,
         examples: [
             Example("conclave user offboard --dry-run ann", "List all that is left to do"),
@@ -59,6 +62,11 @@ enum OffboardCommand {
         }
         let code = replacement.stageValues(of: unstaged)
         if !values.isEmpty { replacement.showActions() }
+        if isDry {
+            try replacement.warnOfLockouts(from: secrets)
+        } else {
+            OldLogins(session: session).listOtherLogins(atServersOf: secrets)
+        }
         let left = replacement.left + replacement.warnOfPins(to: secrets) + Int(clamping: list.omitted)
         if list.omitted > 0 {
             session.printWarning("\(list.omitted) more are not listed; repeat the command afterwards")

@@ -12,6 +12,7 @@ extension TaskStatus {
         status.recordedFault = recordedFault?.bounded
         status.folder = folder?.bounded
         status.health = health?.outline
+        status.loginFindings = loginFindings?.bounded
         status.listeners = listeners.map { Listeners(among: $0.ports) }
         if !nextDigest.isEmpty, !ImageName.isDigest(nextDigest) { status.nextDigest = "" }
         status.nextError = state.hasEnded ? "" : nextError.abridged(to: Limits.sentenceBytes / 2)

@@ -127,6 +127,8 @@ public struct TaskChange: Message {
     @Boxed public var handover: Handover?
     /// The versions of secrets that were found in the task's log. Level 13.
     public var logged: [SourceVersion] = []
+    /// What the search of a running task has found. Level 14.
+    @Boxed public var loginFindings: LoginFindings?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -145,6 +147,7 @@ public struct TaskChange: Message {
         try coder.bytes(10, "successor_node", &successorNode)
         try coder.message(11, "handover", &_handover)
         try coder.messages(12, "logged", &logged)
+        try coder.message(13, "login_findings", &_loginFindings)
         try coder.unknown(&unknown)
     }
 }

@@ -20,6 +20,8 @@ public struct RolloutProgress: Message {
     public var opened: [Timestamp] = []
     /// `message` in its parts; absent below level 11.
     @Boxed public var recordedFault: Fault?
+    /// The new logins are to be tried before the rollout goes on. Level 14.
+    public var triesLogins = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -37,6 +39,7 @@ public struct RolloutProgress: Message {
         try coder.messages(9, "unreachable", &unreachable)
         try coder.message(10, "fault", &_recordedFault)
         try coder.uint64s(11, "opened", &opened)
+        try coder.bool(12, "tries_logins", &triesLogins)
         try coder.unknown(&unknown)
     }
 }
@@ -51,8 +54,10 @@ public struct Release: Message {
     public var revision = Index.zero
     /// Its latest rollout.
     public var rolloutID = RolloutID.none
-    /// The versions that running tasks have opened last, whose credentials stay. Level 11.
+    /// The versions whose credentials stay, since running tasks have opened them last or somebody else holds them. Level 11.
     public var opened: [UInt64] = []
+    /// For a rotating login. Level 14.
+    @Boxed public var sessions: SessionRule?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -64,6 +69,7 @@ public struct Release: Message {
         try coder.uint64(3, "revision", &revision)
         try coder.bytes(4, "rollout_id", &rolloutID)
         try coder.uint64s(5, "opened", &opened)
+        try coder.message(6, "sessions", &_sessions)
         try coder.unknown(&unknown)
     }
 }
@@ -83,6 +89,10 @@ public struct HookResult: Message {
     @Boxed public var recordedFault: Fault?
     /// Present: the program was `check`, and `since` is the `asked` that it answers. Level 11.
     @Boxed public var credentialCheck: CredentialCheck?
+    /// Present: the outcome of the try that was asked for at `since`. Level 14, like the next field.
+    @Boxed public var loginTry: LoginTry?
+    /// Present: `retire` was not run.
+    @Boxed public var reprieve: LoginReprieve?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -96,6 +106,8 @@ public struct HookResult: Message {
         try coder.bool(5, "refused", &refused)
         try coder.message(6, "fault", &_recordedFault)
         try coder.message(7, "credential_check", &_credentialCheck)
+        try coder.message(8, "login_try", &_loginTry)
+        try coder.message(9, "reprieve", &_reprieve)
         try coder.unknown(&unknown)
     }
 }

@@ -23,6 +23,8 @@ public struct Reply: Message {
     public var rolloutID = RolloutID.none
     /// The content was in use already.
     public var unchanged = false
+    /// The rollout first tries the new value at the servers where drivers log in with it.
+    public var triesSeed = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -38,6 +40,7 @@ public struct Reply: Message {
         try coder.string(6, "warning", &warning)
         try coder.bytes(7, "rollout_id", &rolloutID)
         try coder.bool(8, "unchanged", &unchanged)
+        try coder.bool(9, "tries_seed", &triesSeed)
         try coder.oneof("result", &result)
         try coder.unknown(&unknown)
     }
@@ -420,6 +423,10 @@ public struct ShownSecret: Message {
     public var set: [RolloutStep] = []
     /// The secrets whose hooks or drivers get this one; shortened like `services`.
     public var seedOf: [String] = []
+    /// Only for a secret that was asked for by name, like the next field.
+    public var loginHolders: [LoginHolder] = []
+    /// An old login is about to be retired, or to be kept.
+    public var awaitsVerdict = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -437,6 +444,8 @@ public struct ShownSecret: Message {
         try coder.enumeration(8, "rollout", &rollout)
         try coder.messages(9, "set", &set)
         try coder.strings(10, "seed_of", &seedOf)
+        try coder.messages(11, "login_holders", &loginHolders)
+        try coder.bool(12, "awaits_verdict", &awaitsVerdict)
         try coder.unknown(&unknown)
     }
 }

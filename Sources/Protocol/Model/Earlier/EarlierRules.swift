@@ -306,4 +306,6 @@ extension EarlierRules {
     @inlinable package var heedsMarksOfOwnSecrets: Bool { level < 14 }
     /// The replacement of a leaked signing key outdated no backup.
     @inlinable package var keepsBackupsAfterLeak: Bool { level < 14 }
+    /// An old login was retired by the cluster's record alone: neither its server nor its clients' nodes were asked.
+    @inlinable package var endsLoginsUnasked: Bool { level < 14 }
 }

@@ -28,6 +28,8 @@ public struct FaultReason: WireEnum {
     public static let imageMissing = FaultReason(rawValue: 10)
     /// The container started, but its first process could not execute the program.
     public static let execFailed = FaultReason(rawValue: 11)
+    /// A seed's new value was refused by a driver's server, or could not be tried there. Level 14.
+    public static let seedUntried = FaultReason(rawValue: 12)
     /// The node's container engine does not answer, or starts no container.
     public static let engineFailed = FaultReason(rawValue: 16)
     /// The node's disk or run directory is full, or refuses writes.
@@ -89,6 +91,7 @@ public struct FaultReason: WireEnum {
         (9, "FAULT_REASON_OUT_OF_MEMORY"),
         (10, "FAULT_REASON_IMAGE_MISSING"),
         (11, "FAULT_REASON_EXEC_FAILED"),
+        (12, "FAULT_REASON_SEED_UNTRIED"),
         (16, "FAULT_REASON_ENGINE_FAILED"),
         (17, "FAULT_REASON_DISK_FAILED"),
         (18, "FAULT_REASON_NETWORK_FAILED"),

@@ -106,6 +106,7 @@ public indirect enum AssignedThing: OneOf {
     case withdrawal(Withdrawal)
     case nextImage(NextImage)
     case watchedPlaces(WatchedPlaces)
+    case loginSearch(LoginSearch)
 
     @specialized(where C == Sizer) @specialized(where C == Encoder) @specialized(where C == Decoder)
     public static func members<C: OneOfCoder>(_ coder: inout C, _ value: inout Self?) throws(WireError) {
@@ -144,6 +145,9 @@ public indirect enum AssignedThing: OneOf {
         }
         try coder.message(12, "watched_places", &value, Self.watchedPlaces) {
             if case .watchedPlaces(let message) = $0 { message } else { nil }
+        }
+        try coder.message(13, "login_search", &value, Self.loginSearch) {
+            if case .loginSearch(let message) = $0 { message } else { nil }
         }
     }
 }

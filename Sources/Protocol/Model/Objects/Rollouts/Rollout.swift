@@ -57,6 +57,8 @@ public struct RolloutSpec: Message {
     public var rollback = false
     /// The signing keys that are replaced have leaked: no task goes on accepting them, and nothing is rolled back. Level 13.
     public var leaked = false
+    /// Set by the leader: the new value is first tried at the servers where drivers log in with it. Level 14.
+    public var triesSeeds = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -70,6 +72,7 @@ public struct RolloutSpec: Message {
         try coder.bool(5, "retires_untold", &retiresUntold)
         try coder.bool(6, "rollback", &rollback)
         try coder.bool(10, "leaked", &leaked)
+        try coder.bool(11, "tries_seeds", &triesSeeds)
         try coder.unknown(&unknown)
     }
 }
@@ -277,6 +280,8 @@ public struct Rollout: Message {
     @Boxed public var recordedFault: Fault?
     /// The first of two rounds, in which tasks get the coming signing keys, and still sign with the completed ones. Level 13.
     public var isAnnouncing = false
+    /// With the state `preparing`: it is reversed once the old logins have been tried. Level 14.
+    public var isReturning = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -298,6 +303,7 @@ public struct Rollout: Message {
         try coder.messages(13, "unreachable", &unreachable)
         try coder.message(14, "fault", &_recordedFault)
         try coder.bool(18, "is_announcing", &isAnnouncing)
+        try coder.bool(19, "is_returning", &isReturning)
         try coder.unknown(&unknown)
     }
 }

@@ -49,6 +49,10 @@ public struct CredentialCheck: Message {
     public var outcome = CheckOutcome.unspecified
     /// For the token issuer: the IDs of the keys that its URL listed when it last answered. Level 13.
     public var listedKeys: [String] = []
+    /// After a check that a user has asked for: at most 20 of the server's accounts that no driver has made. Level 14.
+    public var otherLogins: [String] = []
+    /// The server lets its administrator in without a password, so no password of that account has ended. Level 14.
+    public var asksNoPassword = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -65,6 +69,8 @@ public struct CredentialCheck: Message {
         try coder.bool(8, "renews", &renews)
         try coder.enumeration(9, "outcome", &outcome)
         try coder.strings(10, "listed_keys", &listedKeys)
+        try coder.strings(11, "other_logins", &otherLogins)
+        try coder.bool(12, "asks_no_password", &asksNoPassword)
         try coder.unknown(&unknown)
     }
 }

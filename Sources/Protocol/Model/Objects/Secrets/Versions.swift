@@ -42,6 +42,16 @@ public struct HookStatus: Message {
     public var keptUntil = Index.zero
     /// `error` in its parts; absent below level 11.
     @Boxed public var recordedFault: Fault?
+    /// The latest try of the login, and of a seed's new version. Level 14, like the next fields.
+    public var tries: [LoginTry] = []
+    public var savedIn: [SavedLogin] = []
+    /// The address of a session that showed the login in use after it was replaced; empty: none did.
+    public var sessionFrom = ""
+    /// For a server that does not say when sessions began: those with a higher ID began after `SessionRule.since`; 0:
+    /// not known.
+    public var sessionCounter: UInt64 = 0
+    /// While `retire` is due. Absent: the server is asked nothing first.
+    @Boxed public var ending: LoginEnding?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -54,6 +64,11 @@ public struct HookStatus: Message {
         try coder.string(4, "error", &error)
         try coder.uint64(5, "kept_until", &keptUntil)
         try coder.message(6, "fault", &_recordedFault)
+        try coder.messages(7, "tries", &tries)
+        try coder.messages(8, "saved_in", &savedIn)
+        try coder.string(9, "session_from", &sessionFrom)
+        try coder.uint64(10, "session_counter", &sessionCounter)
+        try coder.message(11, "ending", &_ending)
         try coder.unknown(&unknown)
     }
 }
@@ -84,6 +99,8 @@ public struct Standing: Message {
     public var withdrawn: UInt64 = 0
     /// For a signing key: the overlap of its latest change.
     public var keyOverlapMilliseconds: UInt64 = 0
+    /// For a rotating login: when a task last ended that may have had an old or the completed version. Level 14.
+    public var lastClientEnd = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -101,6 +118,7 @@ public struct Standing: Message {
         try coder.uint64(9, "untried", &untried)
         try coder.uint64(13, "withdrawn", &withdrawn)
         try coder.uint64(14, "key_overlap_ms", &keyOverlapMilliseconds)
+        try coder.uint64(15, "last_client_end", &lastClientEnd)
         try coder.unknown(&unknown)
     }
 }

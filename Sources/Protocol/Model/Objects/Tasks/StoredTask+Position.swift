@@ -1,4 +1,7 @@
 extension StoredTask {
+    /// The entry that created the task; after all others for one that a plan is still creating.
+    package var creation: Index { meta?.specRevision ?? Index(.max) }
+
     /// Whether the task says nothing about its position any more: a stack that is started makes a fresh start, without
     /// the failures and the vacancy from before. Only a program that has done its work still counts.
     package var isBygone: Bool { precedesStart && !hasDoneItsWork }

@@ -43,6 +43,8 @@ public struct TaskStatus: Message {
     public var nextIsNoPull = false
     /// Given once the task's `Handover` asks for them. Level 13.
     @Boxed public var listeners: Listeners?
+    /// Never stored with the task. Level 14.
+    @Boxed public var loginFindings: LoginFindings?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -71,6 +73,7 @@ public struct TaskStatus: Message {
         try coder.string(19, "volume_notice", &volumeNotice)
         try coder.bool(20, "next_is_no_pull", &nextIsNoPull)
         try coder.message(21, "listeners", &_listeners)
+        try coder.message(22, "login_findings", &_loginFindings)
         try coder.unknown(&unknown)
     }
 }

@@ -1,0 +1,100 @@
+import CommandLine
+import DriverContract
+import Meanings
+import Model
+import Text
+import Wire
+
+/// Tells the user what becomes of a secret's old logins, and who would miss them.
+struct OldLogins {
+    let session: Session
+
+    /// Enough for the searches on the nodes, and for watching the server's sessions.
+    private static let verdictTime = Duration.seconds(20)
+
+    /// Waits for the verdict on the logins that completed rollouts have replaced, if it is due at once.
+    ///
+    /// - Returns: the exit code: 10 if a login stays because a file or a session shows that it is in use.
+    func awaitVerdicts(after rollout: Rollout) -> Int32 {
+        var code: Int32 = 0
+        for step in rollout.steps.prefix(8) where step.secretID != .none && step.from != step.to {
+            var shown = ShownSecret()
+            _ = try? session.poll(for: Self.verdictTime, firstPause: .milliseconds(10)) { (ask) throws(Failure) in
+                let request = session.objectRequest(step.secretID.description)
+                guard case .secrets(let list)? = try ask(.listSecrets(request)).result else { throw .unexpected }
+                shown = list.secrets.first ?? ShownSecret()
+                return shown.awaitsVerdict ? "" : nil
+            }
+            guard let secret = shown.secret, !shown.awaitsVerdict else { continue }
+            let now = Timestamp(rawValue: UInt64(clamping: Session.wallClock))
+            let kept = shown.loginHolders.filter { holder in
+                holder.outlivesTasks && holder.version != secret.completed
+                    && secret[version: holder.version]?.hook?.retireAfter ?? .zero <= now.adding(milliseconds: 5000)
+            }
+            guard let first = kept.first else { continue }
+            let message = "the old login \(secret.name)@\(first.version) stays valid"
+            guard first.isEvidence else {
+                session.printWarning("\(message), since \(first.reason); \(first.advice)")
+                continue
+            }
+            session.reportFailure(Failure(.unspecified, message, why: first.reason, try: first.advice))
+            code = Session.changesPending
+        }
+        return code
+    }
+
+    /// Lists who loses a login if these versions end now.
+    func warnOfLockouts(from shown: ShownSecret, ending isEnded: (UInt64) -> Bool) {
+        guard let secret = shown.secret, !secret.traits.hasTwoRounds else { return }
+        for holder in shown.loginHolders where isEnded(holder.version) && !holder.isOfSuccessor {
+            session.printWarning("ending \(secret.name)@\(holder.version) may lock somebody out: \(holder.reason)")
+        }
+    }
+
+    /// Why a secret must stay when it is removed without `--retire`; `nil`: nobody has saved a login of it. Each task's files
+    /// are searched as it ends, so this first waits for the last ones.
+    func holderAgainstRemoval(of secret: Secret, until limit: ContinuousClock.Instant) throws(Failure) -> LoginHolder? {
+        guard secret.versions.contains(where: \.isValidLogin), !session.parsed.isGiven("retire") else { return nil }
+        var shown = ShownSecret()
+        var hasService: Bool?
+        _ = try session.poll(for: max(.zero, limit - .now), firstPause: .milliseconds(10)) { (_) throws(Failure) in
+            shown = try SecretCommands.findSecret(secret.id.description, session)
+            guard !shown.services.isEmpty else { return nil }
+            if hasService == nil {
+                hasService = session.hasService(of: shown.services)
+                if hasService == false {
+                    session.printNote("Waiting for the tasks of \(shown.services.joined(separator: ", ")) to end")
+                }
+            }
+            return hasService == true ? nil : ""
+        }
+        return hasService == true ? nil : shown.loginHolders.first(where: \.outlivesTasks)
+    }
+
+    // MARK: - After a theft
+
+    /// Lists the accounts that no driver has made at the servers of these secrets. Somebody who had a login with the rights
+    /// for it may have made one, and no rotation would end that.
+    func listOtherLogins(atServersOf secrets: [ShownSecret]) {
+        var listed: Set<[String]> = []
+        for secret in secrets.compactMap(\.secret) where secret[version: secret.completed]?.isValidLogin == true {
+            let server = "the server of \(secret.name)"
+            do throws(Failure) {
+                let check = try CredentialCommands.checkNow(secret.name, within: .seconds(10), session).lastCheck
+                if let check, [.away, .failed, .seedRefused].contains(check.outcome) {
+                    throw Failure(.unavailable, check.outcome.word)
+                }
+                let names = check?.otherLogins ?? []
+                guard !names.isEmpty, listed.insert([secret.programOptions["host"] ?? ""] + names).inserted else {
+                    continue
+                }
+                session.printWarning(
+                    "\(server) also has logins that no driver has made: \(names.joined(separator: ", ").printable); "
+                        + "remove any that you don't know")
+            } catch {
+                session.printWarning(
+                    "\(server) has not listed its logins: \(error.message); look there for unknown ones")
+            }
+        }
+    }
+}
