@@ -135,6 +135,8 @@ HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES lego swtpm clevis clevis-tpm2 libtss2-
 HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES mariadb-client restic dropbear-bin openssh-sftp-server"
 # A provider for single sign-on. Its package's setup fails unless it has a kind of database.
 HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES dbconfig-sqlite3 glewlwyd"
+# Applications that save their login, or pool their connections.
+HEAVY_TEST_PACKAGES="$HEAVY_TEST_PACKAGES php-cli php-pgsql"
 # The packages of the container engines that Tools/engine runs, each after the program that shows whether it is
 # installed. Debian's Podman only recommends catatonit, a container's first process with `init: true`. Podman's DNS
 # service is left out: all Podmans of a machine would share it.
