@@ -6,16 +6,21 @@ from cluster import expect
 from servers import ADDRESS, ON_MANAGER, PORTS, php_extension, within
 
 
-def rotate_under_pool(servers, route, action, rotations, uses):
-    """With `uses`, each connection is replaced after so many requests, and a reload leaves the open ones alone."""
-    name = f"{route}{action.partition(':')[0]}{rotations}"
+def rotate_under_pool(servers, route, action, rotations, uses, overlap):
+    """With `uses`, each connection is replaced after so many requests.
+
+    With `overlap`, a reload leaves the open connections alone. Without one, the old login's end would close them.
+    """
+    # A login's name has only the first 19 characters of its role's.
+    name = f"{route[:7]}{action.partition(':')[0]}{rotations}"
     if route != "direct":
         servers.start_pooler(route)
-    servers.create_login(name, options=f"--seed password=admin --driver-opt port={PORTS[route]}")
+    options = f"--seed password=admin --driver-opt port={PORTS[route]}"
+    servers.create_login(name, options=f"{options} --overlap {overlap}" if overlap else options)
     servers.must(
         f"conclave service create -d --name {name} {ON_MANAGER} {servers.data_mount(name)} --on-change {action} "
         f"--secret source={name}-user,target=user --secret source={name},target=password --env USES={uses} "
-        f"--env 'SERVER=host={ADDRESS} port={PORTS[route]} dbname={name}' "
+        f"--env 'SERVER=host={ADDRESS} port={PORTS[route]} dbname={name}' --env DRAINS={overlap} "
         f"--process -- php -n -d extension={php_extension()} /srv/programs/pool.php"
     )
 
@@ -30,6 +35,8 @@ def rotate_under_pool(servers, route, action, rotations, uses):
         durations.append(time.monotonic() - began)
         if code or "stays valid" in output:
             expect(False, f"{name}: rotation {number} keeps no login", (code, output))
+        if number % 10 == 0:
+            print(f"       {name}: {number} rotations; logins: {len(servers.logins(name))}", flush=True)
     ended = time.monotonic()
     # A connection that began between a rollout's start and the signal is watched for 90 seconds.
     within(
@@ -49,12 +56,13 @@ def rotate_under_pool(servers, route, action, rotations, uses):
     servers.must(f"conclave service rm {name}")
 
 
-def pool_case(route, action, rotations, uses=0):
+def pool_case(route, action, rotations, uses=0, overlap=""):
     def case(servers):
-        rotate_under_pool(servers, route, action, rotations, uses)
+        rotate_under_pool(servers, route, action, rotations, uses, overlap)
 
     way = "to the server" if route == "direct" else f"through PgBouncer in {route} mode"
     case.__doc__ = f"{rotations} rotations under a pool {way}, with --on-change {action}"
+    case.__doc__ += f" and --overlap {overlap}" if overlap else ""
     return case
 
 

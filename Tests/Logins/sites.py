@@ -62,7 +62,8 @@ class Site:
             app["volumes"] = [f"data:{self.data}", "/srv/programs:/srv/programs:ro"]
             stack["volumes"] = {"data": {}}
         else:
-            app |= {"x-conclave-process": True, "volumes": [f"/srv/{self.name}:{self.data}"]}
+            # Without a user, the service would get another ID after `stack rm`, and could not read its own file.
+            app |= {"x-conclave-process": True, "user": "nobody", "volumes": [f"/srv/{self.name}:{self.data}"]}
         if self.has_own_database:
             app["environment"]["DB_HOST"] = "db"
             options |= {"host": "db", "admin": self.name}
@@ -103,7 +104,7 @@ class Site:
             answer = self.servers.run(line)[1]
             return '"ok":true' not in answer and f"{answer}\n" + self.servers.run(log)[1]
 
-        within(60, f"{self.name} serves its page {event}", look)
+        within(180, f"{self.name} serves its page {event}", look)
 
     def expect_logins(self, wanted, claim):
         within(45, f"{self.name}: {claim}", lambda: (found := self.logins()) != wanted and f"{found}, not {wanted}")

@@ -1,8 +1,8 @@
 <?php
 // A program with a pool of three connections, which makes five requests a second.
 //
-// It reads its login at the start, and again after SIGHUP. Open connections stay in use until they have served USES
-// requests; with USES=0, they last until that signal. Each request adds a byte to `served`, or a line to `failed`.
+// It reads its login at the start, and again after SIGHUP. It then replaces its connections, unless DRAINS is set. It also
+// replaces each one that has served USES requests, unless that is 0. A request adds a byte to `served`, or a line to `failed`.
 function readLogin(): string
 {
     // Both files must be of one version.
@@ -27,7 +27,7 @@ for ($request = 0; !$isStopped; $request++) {
         if ($isNotified) {
             $isNotified = false;
             $login = readLogin();
-            $pool = $lifetime ? $pool : [];
+            $pool = getenv('DRAINS') ? $pool : [];
         }
         $pool[$place] ??= ['link' => pg_connect(getenv('SERVER') . " $login", PGSQL_CONNECT_FORCE_NEW), 'uses' => 0];
         pg_query($pool[$place]['link'], 'SELECT 1');
