@@ -1,9 +1,11 @@
 import Bytes
 import Glibc
+import Linux
 import Masking
 import Meanings
 import Model
 import Platform
+import TestSupport
 import Testing
 import Wire
 
@@ -22,12 +24,13 @@ struct SavedLoginSearchTests {
         let look = LoginLook(
             for: [SoughtLogin { ($0.version, $0.mark) = (1, mark) }], rereading: paths, budget: budget,
             isAfterEnd: isAfterEnd)
-        let host = TestHost()
+        let host = TestHost(cgroups: NoCgroups())
         var result: LoginFindings??
-        SavedLoginSearch(look, in: [("\(scratch.path)/\(source)", "/data")], as: reader).run(on: host.loop.work) {
+        SavedLoginSearch(look, in: [("\(scratch.path)/\(source)", "/data")], as: reader).run(on: host.work) {
             result = $0
         }
-        #expect(host.wait { result != nil })
+        let isDone = host.linux.loop.run(until: { result != nil }, limit: scaled(Duration.seconds(90)))
+        #expect(isDone)
         return result ?? nil
     }
 
