@@ -39,7 +39,8 @@ enum ExitCodesPage {
         (FailureCode.integrity.exitCode, "Stored data, such as a backup or an exported audit trail, is damaged."),
         (
             Session.changesPending,
-            "Something is left to do: `--dry-run` found a change, a rollout is paused, or a secret must be replaced by hand."
+            "Something is left to do: `--dry-run` found a change, a rollout is paused, a secret must be replaced by "
+                + "hand, or an old login, password or signing key still works."
         ),
         (Convergence.rolledBack, "A service update or a rollout failed and was rolled back, or a rollback failed."),
         (

@@ -123,8 +123,9 @@ enum NodeCommands {
             Declare nodes lost, so that nothing waits for them.
 
             After a restore or a recovery, a task with data waits until every node that could have run it has reported. A \
-            migration waits for a silent node on which it may still run. This command ends those waits, also for nodes \
-            that were removed. Make sure first that the hosts are off, or will never reach your data again.
+            migration waits for a silent node on which it may still run. An old credential or signing key stays valid \
+            for a task that may still run on such a node. This command ends those waits, also for nodes that were \
+            removed. Make sure first that the hosts are off, or will never reach your data again.
 
             A task whose own data is on such a node goes on waiting, so that you can restore that data first; the \
             command names it. With --empty, it starts without the data.

@@ -187,11 +187,11 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// An old credential could not be removed. The leader keeps retrying.
     /// - Remedy: Fix the hook or driver, or its server.
     case retireFailed = "retire-failed"
-    /// An old credential stays valid, because a program is not notified of changes or has not opened the new version.
-    /// - Remedy: [Restart the program, or retire the credential](../Users/Secrets/Lockouts.md).
+    /// An old credential stays valid, because a task may still use it, a file has it, or the server has shown a session.
+    /// - Remedy: [Give the program the current login, or retire the old one](../Users/Secrets/Lockouts.md).
     case credentialKept = "credential-kept"
-    /// Old versions can't be released, because a task has not confirmed the new version.
-    /// - Remedy: Fix that task or its node.
+    /// Old versions can't be released, because a task has not confirmed the new version, or is on a node that is down.
+    /// - Remedy: Fix that task or its node. For a signing key, run `conclave node lost` if the host is off.
     case versionsKept = "versions-kept"
     /// A [scheduled rotation](../Users/Secrets/Schedules.md) is failing, or a store gives no value. The leader keeps retrying.
     /// - Remedy: Fix the cause that the problem reports.
@@ -223,8 +223,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A service uses a rotating password without the user name that changes with it.
     /// - Remedy: Give the service both secrets.
     case setIncomplete = "set-incomplete"
-    /// A database's login rotates, but the passwords that `stack secure` found in the stack's files still work.
-    /// - Remedy: Run [`conclave stack retire-passwords`](../Users/Start/FromDotEnv.md).
+    /// A database's login rotates, but the passwords from the stack's files still work, or the server asks for none.
+    /// - Remedy: Run [`conclave stack retire-passwords`](../Users/Start/FromDotEnv.md), or replace PostgreSQL's `trust`.
     case oldPasswordWorks = "old-password-works"
     /// A manager lacks a driver, a hook, or the client program that a driver runs.
     /// - Remedy: Install it on that manager.
