@@ -12,11 +12,11 @@ extension DataStory {
         let open = try problems()
         var deploysAgain = false
         for problem in open where StoryStack.all.map(\.migration).contains(problem.object?.name ?? "") {
-            _ = try runFirst(of: Self.commands(in: problem.words), for: stopped[0])
+            _ = try runFirst(of: problem.commands, for: stopped[0])
         }
         for service in stopped {
             let own = open.filter { $0.object?.name == service.name }
-            let commands = own.flatMap { Self.commands(in: $0.words) }
+            let commands = own.flatMap(\.commands)
             let needsDeploy = hasDeployedBadly && !own.isEmpty || own.contains { $0.knownCode == .deployHeld }
             if try !runFirst(of: commands, for: service), needsDeploy { deploysAgain = true }
         }
@@ -25,14 +25,6 @@ extension DataStory {
         release.variable += 1
         release.flaw = nil
         try deployStacks()
-    }
-
-    /// The arguments of each `conclave` command in a text. A command ends at a punctuation mark.
-    private static func commands(in text: String) -> [[String]] {
-        text.split { ",;:".contains($0) }.compactMap { clause in
-            let words = clause.split(separator: " ").map(String.init)
-            return words.firstIndex(of: "conclave").map { Array(words[($0 + 1)...]) }
-        }
     }
 
     private func runFirst(of commands: [[String]], for service: StoryService) throws(Failure) -> Bool {

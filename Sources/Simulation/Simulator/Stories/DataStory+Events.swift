@@ -69,7 +69,7 @@ extension DataStory {
             cluster.isolate(chooseHost())
             endTrouble = { [world] in world.cuts = [] }
         case .removal: try removeNode(chooseHost())
-        case .restore: try restoreCluster()
+        case .restore: try restoreCluster(beforeRestoring: forgetLostRows)
         case .reboot: try restart(chooseHost()) {}
         case .remadeFolder: remakeFolders(on: chooseHost().host)
         case .reinstall: try reinstall(chooseHost(), keepsData: false)
@@ -209,13 +209,6 @@ extension DataStory {
 
     // MARK: - Hosts and their disks
 
-    private func changeLeader() throws(Failure) {
-        guard let leader = cluster.managers.first(where: { $0.daemon?.leadership != nil }) else { return }
-        leader.kill()
-        try cluster.advanceSeconds(3)
-        cluster.boot(leader)
-    }
-
     private func passWeek() throws(Failure) {
         // The earlier volumes must be a week old, and then be swept.
         try cluster.advanceSeconds(5)
@@ -223,17 +216,20 @@ extension DataStory {
         try cluster.advanceSeconds(65)
     }
 
-    /// Shuts a host down or cuts its power, and starts it again at once or after the others have given it up.
-    func restart(_ node: SimulatedNode, while change: () -> Void) throws(Failure) {
-        if world.pick([false, true]), node.isRunning {
-            node.shutDownHost {}
-            try cluster.advance(for: 120, until: { !node.host.isUp }, else: { "\(node.host.name) does not shut down" })
-        } else {
-            node.losePower()
+    private func reinstall(_ node: SimulatedNode, keepsData: Bool) throws(Failure) {
+        try keepQuorum(without: node)
+        try restart(node) {
+            node.loseDisk()
+            guard !keepsData else { return }
+            lateDisks[node.host.name] = nil
+            HostDisks(emptyOn: node.host, shares: shares).mount(on: node.host)
         }
-        change()
-        try cluster.advanceSeconds(world.pick([1, 25]))
-        cluster.boot(node)
+        try joinAgain(node)
+    }
+
+    private func forgetLostRows() {
+        let disks = hosts.map { HostDisks(of: $0.host) } + lateDisks.values
+        judge.forgetRows(notAmong: disks.reduce(into: Set(shares.values.flatMap(\.rows))) { $0.formUnion($1.rows) })
     }
 
     private func bootWithoutDisks(_ node: SimulatedNode) throws(Failure) {

@@ -11,16 +11,10 @@ import Wire
 ///
 /// The seed decides which host an event hits, how long the pauses between events are, how slowly engines answer, and
 /// whether the operator follows the problems' advice before the last trouble is over, or only afterwards.
-package final class DataStory {
-    package typealias Failure = ClusterSimulation.Failure
-
-    package let cluster: ClusterSimulation
+package final class DataStory: ClusterStory {
     let judge: DataJudge
     let events: [StoryEvent]
     var release = StoryRelease()
-    var backup: StoryBackup?
-    /// Ends the trouble that the latest event has begun.
-    var endTrouble: (() throws(Failure) -> Void)?
     /// Whether an earlier event's trouble lasts.
     private(set) var isTroubled = false
     /// The folders of the network shares, by path.
@@ -34,15 +28,12 @@ package final class DataStory {
     var isNewlyCreated = false
 
     var hasDeployedBadly: Bool { badDeploys > 0 }
-    var world: SimulatedWorld { cluster.world }
-    var desk: SimulatedNode { cluster.managers[0] }
-    /// The nodes that run tasks.
-    var hosts: [SimulatedNode] { Array(cluster.nodes.dropFirst()) }
 
     package init(_ events: [StoryEvent], seed: UInt64) {
         self.events = events
-        cluster = ClusterSimulation(seed: seed, managers: 3, workers: 1)
+        let cluster = ClusterSimulation(seed: seed, managers: 3, workers: 1)
         judge = DataJudge(cluster)
+        super.init(cluster)
     }
 
     package func play() throws(Failure) {
@@ -180,46 +171,8 @@ package final class DataStory {
 
     // MARK: - Requests
 
-    /// Sends a request until a leader answers it.
-    @discardableResult
-    func ask(_ operation: Operation, at node: SimulatedNode? = nil) throws(Failure) -> SimulatedClient.Answer {
-        for _ in 0..<30 {
-            var answer: SimulatedClient.Answer?
-            cluster.sendRequest(operation, to: node ?? desk) { answer = $0 }
-            try cluster.advance(for: 30, until: { answer != nil }, else: { "a request is not answered" })
-            if case .failure(let error)? = answer, [.unavailable, .notLeader].contains(error.code) {
-                try cluster.advanceSeconds(1)
-            } else if let answer {
-                return answer
-            }
-        }
-        throw cluster.failure("no leader answers")
-    }
-
-    @discardableResult
-    func require(_ operation: Operation, at node: SimulatedNode? = nil) throws(Failure) -> Reply {
-        switch try ask(operation, at: node) {
-        case .success(let reply): return reply
-        case .failure(let error): throw cluster.failure("a request is refused: \(error.message) \(error.why)")
-        }
-    }
-
-    func problems() throws(Failure) -> [Problem] {
-        guard case .status(let status)? = try require(.getStatus(GetStatus())).result else { return [] }
-        return status.problems
-    }
-
     func problems(of service: StoryService) throws(Failure) -> [Problem] {
         try problems().filter { $0.object?.name == service.name }
-    }
-
-    func newValue() -> SecretBox { SecretBox(SecretBytes(copying: Bytes(utf8: "value-\(world.now)"))) }
-
-    func setAvailability(_ availability: Availability, of node: SimulatedNode) throws(Failure) {
-        var change = ChangeNode()
-        change.reference = node.host.name
-        change.availability = availability
-        try ask(.changeNode(change))
     }
 
     func deployStacks() throws(Failure) {
@@ -237,9 +190,4 @@ package final class DataStory {
             try require(.deployStack(deploy))
         }
     }
-}
-
-extension Problem {
-    /// All that an operator reads of it.
-    var words: String { "\(code): \(fault?.text ?? ""); \(advice)" }
 }

@@ -17,7 +17,27 @@ struct StoryBackup {
 
 // MARK: - Nodes that leave and return, and a cluster that is restored
 
-extension DataStory {
+extension ClusterStory {
+    func changeLeader() throws(Failure) {
+        guard let leader = cluster.managers.first(where: { $0.daemon?.leadership != nil }) else { return }
+        leader.kill()
+        try cluster.advanceSeconds(3)
+        cluster.boot(leader)
+    }
+
+    /// Shuts a host down or cuts its power, and starts it again at once or after the others have given it up.
+    func restart(_ node: SimulatedNode, while change: () -> Void) throws(Failure) {
+        if world.pick([false, true]), node.isRunning {
+            node.shutDownHost {}
+            try cluster.advance(for: 120, until: { !node.host.isUp }, else: { "\(node.host.name) does not shut down" })
+        } else {
+            node.losePower()
+        }
+        change()
+        try cluster.advanceSeconds(world.pick([1, 25]))
+        cluster.boot(node)
+    }
+
     /// The node leaves and is removed. Its host keeps its disks, and joins again.
     func removeNode(_ node: SimulatedNode) throws(Failure) {
         try keepQuorum(without: node)
@@ -26,19 +46,8 @@ extension DataStory {
         endTrouble = { [unowned self] () throws(Failure) in try joinAgain(node) }
     }
 
-    func reinstall(_ node: SimulatedNode, keepsData: Bool) throws(Failure) {
-        try keepQuorum(without: node)
-        try restart(node) {
-            node.loseDisk()
-            guard !keepsData else { return }
-            lateDisks[node.host.name] = nil
-            HostDisks(emptyOn: node.host, shares: shares).mount(on: node.host)
-        }
-        try joinAgain(node)
-    }
-
     /// One of two managers can't be spared, so the third joins first. Losing the quorum is the event `restore`.
-    private func keepQuorum(without node: SimulatedNode) throws(Failure) {
+    func keepQuorum(without node: SimulatedNode) throws(Failure) {
         guard desk.daemon?.store?.configuration.voters.count == 2, cluster.managers.contains(where: { $0 === node })
         else { return }
         for other in cluster.managers.dropFirst() { try joinAgain(other) }
@@ -49,6 +58,7 @@ extension DataStory {
         world.cuts = []
         try require(.getStatus(GetStatus()))
         for row in desk.daemon?.store?.nodes(named: node.host.name) ?? [] {
+            nodeRemoved(node)
             var delete = DeleteNode()
             delete.reference = row.id.description
             delete.force = true
@@ -57,7 +67,7 @@ extension DataStory {
     }
 
     /// Makes a host join, unless the cluster knows it as it is.
-    private func joinAgain(_ node: SimulatedNode) throws(Failure) {
+    func joinAgain(_ node: SimulatedNode) throws(Failure) {
         let id = node.daemon?.inspectedNode ?? .none
         if desk.daemon?.store?.node(id) != nil, try !staysDown(node) { return }
         if id != .none {
@@ -102,7 +112,7 @@ extension DataStory {
     }
 
     /// Restores the backup on one manager. The other managers join again only after the next event.
-    func restoreCluster() throws(Failure) {
+    func restoreCluster(beforeRestoring: () -> Void) throws(Failure) {
         guard let backup else { return }
         for manager in cluster.managers {
             manager.loseDisk()
@@ -113,8 +123,7 @@ extension DataStory {
         // No person restores a backup before the leases of the lost managers have ended. Meanwhile all may be idle.
         world.plan(after: 20_000_000) {}
         try cluster.advanceSeconds(20)
-        let disks = hosts.map { HostDisks(of: $0.host) } + lateDisks.values
-        judge.forgetRows(notAmong: disks.reduce(into: Set(shares.values.flatMap(\.rows))) { $0.formUnion($1.rows) })
+        beforeRestoring()
         var restore = RestoreCluster()
         restore.key = backup.key
         restore.name = desk.host.name
