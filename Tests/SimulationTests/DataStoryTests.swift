@@ -22,13 +22,13 @@ struct DataStoryTests {
 
     @Test(arguments: onceFailed)
     func `a story that once lost data, or never ended, keeps all demands`(events: String, seed: UInt64) throws {
-        let story = DataStory(try #require(StoryEvent.story(named: events)), seed: seed)
+        let story = DataStory(try #require(StoryEvent.list(named: events)), seed: seed)
         #expect(throws: Never.self) { try story.play() }
     }
 
     @Test(arguments: ["stop,restart", "new-image,stop"])
     func `a stack that is stopped or restarted keeps its data`(events: String) throws {
-        let story = DataStory(try #require(StoryEvent.story(named: events)), seed: 2)
+        let story = DataStory(try #require(StoryEvent.list(named: events)), seed: 2)
         #expect(throws: Never.self) { try story.play() }
     }
 

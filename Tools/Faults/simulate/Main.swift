@@ -22,6 +22,9 @@ import Simulator
 ///     simulate --story EVENTS [--seed N] [--seeds N]           one story about data, such as new-image,rollback
 ///     simulate --pairs [--seed N] [--seeds N]                  every story of two events, N times
 ///     simulate --stories [--seed N] [--seeds N] [--minutes N]  seeded stories of up to eight events, for N minutes
+///     simulate --login-story EVENTS [--applications NAMES]     one story about logins, such as rotation,silent-daemon
+///     simulate --login-pairs [--applications NAMES]            every such story of two events, for each application
+///     simulate --login-stories [--seeds N] [--minutes N]       seeded ones of up to seven events, for N minutes
 ///     simulate --quiet [--seed N] [--seeds N] [--minutes N]    a sound cluster sends only heartbeats, for an hour or N minutes
 ///     simulate --lost-messages [--seed N] [--seeds N]          messages fail, and the heartbeats must stop
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
@@ -38,6 +41,8 @@ struct Main {
                  [--seed N] [--seeds N] [--trace]
                simulate (--refusals | --lost-leader | --lost-messages | --quiet [--minutes N]) [--seed N] [--seeds N] [--trace]
                simulate (--story EVENT,... | --pairs | --stories) [--minutes N] [--seed N] [--seeds N] [--trace]
+               simulate (--login-story EVENT,... | --login-pairs | --login-stories) [--applications NAME,...]
+                 [--minutes N] [--seed N] [--seeds N] [--trace]
                simulate (--containers | --signing-keys) [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --schedules [--days N] [--seed N] [--seeds N]
                simulate (--years | --team) [--episodes N] [--seed N] [--seeds N] [--trace]
@@ -55,26 +60,32 @@ struct Main {
         var arguments = CommandLine.arguments.dropFirst()
         var isTraced = false
         var story: [StoryEvent] = []
+        var loginEvents: [LoginEvent]?
+        var applications: [Application]?
         while let name = arguments.popFirst() {
             if name == "--trace" {
                 isTraced = true
                 continue
             }
             if name == "--story" {
-                guard let events = StoryEvent.story(named: arguments.popFirst() ?? "") else {
-                    print("the events of a story are: \(StoryEvent.allCases.map(\.rawValue).joined(separator: ", "))")
-                    exit(2)
-                }
-                story = events
+                story = Stories.readList(arguments.popFirst(), of: "events of a story")
                 kind = name
+                continue
+            }
+            if name == "--login-story" {
+                loginEvents = Stories.readList(arguments.popFirst(), of: "events of a story about logins")
+                kind = name
+                continue
+            }
+            if name == "--applications" {
+                applications = Stories.readList(arguments.popFirst(), of: "applications")
                 continue
             }
             if [
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
                 "--refusals", "--schedules", "--years", "--rollouts", "--containers", "--networks", "--grants",
                 "--sick-nodes", "--signing-keys", "--volumes", "--team", "--lost-leader", "--pairs", "--stories",
-                "--quiet",
-                "--lost-messages",
+                "--quiet", "--lost-messages", "--login-pairs", "--login-stories",
             ]
             .contains(name) {
                 kind = name
@@ -98,6 +109,16 @@ struct Main {
             // Each story has a seed of its own, or all would have the same pauses.
             let pairs = seeds.flatMap { _ in StoryEvent.pairs }
             Stories.play(zip(seeds.lowerBound..., pairs).map { ($0, $1) }, minutes: minutes, isTraced: isTraced)
+        case "--login-story", "--login-stories":
+            let plots = seeds.lazy.map { [loginEvents, applications] in
+                LoginPlot(events: loginEvents, applications: applications, seed: $0)
+            }
+            Stories.play(plots, minutes: minutes, isTraced: isTraced)
+        case "--login-pairs":
+            let casts = applications.map { [$0] } ?? Application.allCases.map { [$0] }
+            let pairs = seeds.flatMap { _ in LoginEvent.pairs.flatMap { events in casts.map { (events, $0) } } }
+            let plots = zip(seeds.lowerBound..., pairs).map { LoginPlot(events: $1.0, applications: $1.1, seed: $0) }
+            Stories.play(plots, minutes: minutes, isTraced: isTraced)
         case "--members": runMembers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
         case "--containers": runContainers(seeds, seconds: options["--seconds"]!, isTraced: isTraced)
         case "--schedules": runSchedules(seeds, days: options["--days"]!)

@@ -85,7 +85,8 @@ final class SimulatedNode: SimulatedLife {
                         SimulatedRunner(process), SimulatedRunner(process, name: GrantSpec.runner),
                         SimulatedRunner(process, name: "container"),
                     ],
-                    taskFiles: SimulatedTaskFiles(host),
+                    taskFiles: SimulatedTaskFiles(
+                        host, opens: host.world.server.map { _ in SimulatedOpenWatch(process) }),
                     logger: logger, agentOptions: options, version: "simulated")
                 parts.logSizes = logSizes
                 parts.hooks = SimulatedHooks(process)

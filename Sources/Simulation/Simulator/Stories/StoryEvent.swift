@@ -69,11 +69,13 @@ package enum StoryEvent: String, CaseIterable, Sendable {
         var random = SplitMix(seed: ~seed)
         return (0..<Int.random(in: 3...8, using: &random)).compactMap { _ in allCases.randomElement(using: &random) }
     }
+}
 
-    /// Reads names that are separated by commas.
-    package static func story(named text: String) -> [StoryEvent]? {
+extension CaseIterable where Self: RawRepresentable<String> {
+    /// Reads names that are separated by commas; `nil`: one of them is unknown.
+    package static func list(named text: String) -> [Self]? {
         let names = text.split(separator: ",")
-        let events = names.compactMap { StoryEvent(rawValue: String($0)) }
-        return events.count == names.count ? events : nil
+        let cases = names.compactMap { Self(rawValue: String($0)) }
+        return cases.count == names.count ? cases : nil
     }
 }

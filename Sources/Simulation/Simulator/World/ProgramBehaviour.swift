@@ -15,6 +15,12 @@ protocol ProgramBehaviour: AnyObject {
     func programTold(_ task: TaskID, on host: SimulatedHost)
     /// Carries out a hook; returns the reason for a failure.
     func runHook(_ program: String, value: [UInt8]) -> String?
+    /// The files in a task's writable mounts, by their paths in the task. The program may have ended.
+    func writtenFiles(of program: SimulatedProgram, on host: SimulatedHost) -> [String: [UInt8]]
+}
+
+extension ProgramBehaviour {
+    func writtenFiles(of program: SimulatedProgram, on host: SimulatedHost) -> [String: [UInt8]] { [:] }
 }
 
 /// Hooks that take a moment, and may be killed before or after they have had their effect.
@@ -24,12 +30,23 @@ final class SimulatedHooks: Hooks {
     init(_ process: SimulatedProcess) { self.process = process }
 
     func absence(ofDriver name: String) -> String? {
-        SimulatedDrivers.names.contains(name) ? nil : "a simulated host has no such driver"
+        SimulatedDrivers.names.contains(name) || server(of: name) != nil ? nil : "a simulated host has no such driver"
+    }
+
+    func checking(by name: String, isOfDriver: Bool) -> DriverTraits.Checking {
+        isOfDriver && server(of: name) != nil ? .regularly : .never
+    }
+
+    private func server(of driver: String) -> SimulatedServer? {
+        process.world.server.flatMap { $0.product.rawValue == driver ? $0 : nil }
     }
 
     func runHook(_ launch: HookLaunch, done: @escaping (HookEnd) -> Void) -> () -> Void {
         let world = process.world
         guard launch.hook != TokenContract.name else { return verifyToken(launch, done: done) }
+        if launch.isOfDriver, let server = server(of: launch.hook) {
+            return SimulatedUserRotator.runDriver(launch, at: server, in: process, done: done)
+        }
         var failure: String? = "it was killed"
         var isKilled = false
         // A hook is a process of its own, and goes on while its daemon stands still.

@@ -30,6 +30,8 @@ package final class SimulatedHost {
     package internal(set) var shown: [TaskID: [String: [UInt8]]] = [:]
     /// The files that each task is verifying.
     var staged: [TaskID: [String: [UInt8]]] = [:]
+    /// The latest daemon's watch for opens of those files.
+    weak var openWatch: SimulatedOpenWatch?
     /// The chance in a thousand that an undisturbed program fails by itself.
     package var failuresInThousand: UInt64 = 0
     /// Whether the container engine does not answer. Its containers run on.

@@ -6,9 +6,13 @@ import Platform
 /// The tasks' in-memory file systems on a simulated host; the simulation inspects the files that each task sees.
 package final class SimulatedTaskFiles: TaskFiles {
     package let protection = Protection.secure
+    package let opens: (any OpenWatch)?
     private let host: SimulatedHost
 
-    package init(_ host: SimulatedHost) { self.host = host }
+    package init(_ host: SimulatedHost, opens: (any OpenWatch)? = nil) {
+        self.host = host
+        self.opens = opens
+    }
 
     package func prepareFiles(
         _ task: TaskID, _ files: [TaskFile], required: Bool
@@ -18,7 +22,6 @@ package final class SimulatedTaskFiles: TaskFiles {
         return folders(task)
     }
 
-    package var opens: (any OpenWatch)? { nil }
     package func maySwap(process pid: Int32) -> Bool { false }
 
     package func protection(of task: TaskID) -> Protection { host.shown[task] == nil ? .unspecified : protection }
@@ -34,6 +37,8 @@ package final class SimulatedTaskFiles: TaskFiles {
                 "publish", "\(task)", code: ENOSPC, reason: .unspecified, detail: "no room beside the older ones")
         }
         let contents = SimulatedTemplate.judged(Self.contents(of: files), of: files, task, in: host.world)
+        let watched = files.filter { $0.tree == .secrets && !$0.watched.isEmpty }
+        opens?.watchFiles(watched.map { ($0.path, $0.watched) }, of: task, in: .secrets)
         host.shown[task] = contents
         host.staged[task] = nil
         host.world.behaviour?.filesShown(contents, to: task, on: host)
@@ -62,6 +67,7 @@ package final class SimulatedTaskFiles: TaskFiles {
         if let program = host.programs[task], program.isAlive {
             recordViolation("W2: the files of \(task) are wiped and it runs on \(host.name)")
         }
+        opens?.forgetFiles(of: task)
         host.shown[task] = nil
         host.staged[task] = nil
     }

@@ -29,6 +29,8 @@ package final class SimulatedWorld {
     package var started: ((SimulatedHost, SimulatedProgram) -> Void)?
     /// The programs that react to files, and the hooks; `nil`: none runs.
     weak var behaviour: (any ProgramBehaviour)?
+    /// The database whose logins a driver rotates. Only with one do the daemons see which files are opened.
+    var server: SimulatedServer?
     /// Sees what each hook is given, which then succeeds.
     var watchHook: ((HookLaunch) -> Void)?
     /// Whether the scenario lets container engines die, so that the daemons poll them.
