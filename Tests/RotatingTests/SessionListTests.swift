@@ -32,6 +32,12 @@ struct SessionListTests {
         #expect(judge("0\n0 90000 10 a\n", since: 75, noticed: 10, at: 15) == nil)
     }
 
+    @Test func `a notified service does not excuse the sessions of one that was restarted`() {
+        let rule = SessionRule { ($0.since, $0.noticed, $0.ended, $0.restarted) = (time(75), time(5), time(10), ["b"]) }
+        let list = SessionList("0\n0 90000 10 a\n0 4000 10 b\n")
+        #expect(list.reprieve(by: rule, counter: 0, during: time(15)...time(16))?.sessionFrom == "b")
+    }
+
     @Test func `a notified program that goes on connecting is judged only after its minute`() {
         let first = judge("0\n0 2000 10 a\n", since: 75, noticed: 10, at: 15)
         #expect(first?.sessionFrom == "" && first?.again == time(105))

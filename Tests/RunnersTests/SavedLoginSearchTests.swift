@@ -17,16 +17,18 @@ struct SavedLoginSearchTests {
 
     /// Searches the folder `volume`, which the task sees as `/data`, on a thread that ends with the search.
     private func search(
-        rereading paths: [String] = [], budget: Duration = .seconds(60), isAfterEnd: Bool = false,
+        rereading paths: [String] = [], budget: Duration = .seconds(60), mayBeUnmounted: Bool = false,
         source: String = "volume", as reader: SavedLoginSearch.Reader? = nil
     ) -> LoginFindings? {
         let mark = LoginMark(of: SecretBox(SecretBytes(copying: Bytes(utf8: Self.password))))?.bytes ?? Bytes()
         let look = LoginLook(
-            for: [SoughtLogin { ($0.version, $0.mark) = (1, mark) }], rereading: paths, budget: budget,
-            isAfterEnd: isAfterEnd)
+            for: [SoughtLogin { ($0.version, $0.mark) = (1, mark) }], rereading: paths, budget: budget)
         let host = TestHost(cgroups: NoCgroups())
         var result: LoginFindings??
-        SavedLoginSearch(look, in: [("\(scratch.path)/\(source)", "/data")], as: reader).run(on: host.work) {
+        SavedLoginSearch(
+            look, in: [.init(source: "\(scratch.path)/\(source)", target: "/data", mayBeUnmounted: mayBeUnmounted)],
+            as: reader
+        ).run(on: host.work) {
             result = $0
         }
         let isDone = host.linux.loop.run(until: { result != nil }, limit: scaled(Duration.seconds(90)))
@@ -62,7 +64,7 @@ struct SavedLoginSearchTests {
 
     @Test func `a remembered file is read without a search, and is known to be gone only if it is`() {
         _ = scratch.folder("volume")
-        #expect(search(rereading: ["/data/a"], budget: .zero, isAfterEnd: true)?.reread == [])
+        #expect(search(rereading: ["/data/a"], budget: .zero, mayBeUnmounted: true) == nil)
         save("volume/a")
         save("volume/b")
         let findings = search(rereading: ["/data/a", "/data/gone"], budget: .zero)

@@ -42,7 +42,7 @@ extension AgentDriver {
             guard let entry = driven[id], let watch = entry.loginWatch, !entry.isSearched else { continue }
             loginLooks.isLooking = true
             let look = LoginLook(
-                for: watch.question.logins, rereading: watch.paths, budget: watch.budget, isAfterEnd: false)
+                for: watch.question.logins, rereading: watch.paths, budget: watch.budget)
             searchLogins(look, in: id, within: Self.longestLook) { [self] found in
                 if let answer = entry.loginWatch?.recordLook(found, for: watch.question) {
                     stepAgent(.runner(id, .searched(answer)))
@@ -59,7 +59,7 @@ extension AgentDriver {
     func searchLogins(afterEndOf id: TaskID, done: @escaping () -> Void) {
         guard let watch = driven[id]?.loginWatch.take() else { return done() }
         let look = LoginLook(
-            for: watch.question.logins, rereading: watch.paths, budget: LoginWatch.budgetAtEnd, isAfterEnd: true)
+            for: watch.question.logins, rereading: watch.paths, budget: LoginWatch.budgetAtEnd)
         searchLogins(look, in: id, within: Self.longestLookAtEnd) { [self] found in
             if let found { stepAgent(.runner(id, .searched(found.answering(watch.question, isFinal: true)))) }
             done()

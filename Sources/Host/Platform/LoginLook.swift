@@ -7,13 +7,10 @@ package struct LoginLook: Equatable, Sendable {
     package var paths: [String]
     /// For how long other files are searched.
     package var budget: Duration
-    /// Whether the task's program has ended, so that its engine may have unmounted a volume.
-    package var isAfterEnd: Bool
 
-    package init(for logins: [SoughtLogin], rereading paths: [String], budget: Duration, isAfterEnd: Bool) {
+    package init(for logins: [SoughtLogin], rereading paths: [String], budget: Duration) {
         self.logins = logins
         self.paths = paths
         self.budget = budget
-        self.isAfterEnd = isAfterEnd
     }
 }

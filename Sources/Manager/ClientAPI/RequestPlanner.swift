@@ -143,6 +143,7 @@ extension RequestPlanner {
                 $0.pieces = deploy.pieces
                 $0.prune = deploy.prune
                 $0.rollout = deploy.rollout ?? RolloutSpec()
+                if store.earlier.endsLoginsUnasked { $0.rollout?.triesSeeds = false }
                 $0.set = deploy.set
                 $0.origin = deploy.origin
                 $0.spared = deploy.spared
@@ -238,11 +239,9 @@ extension RequestPlanner {
     }
 
     /// Whether a new value must first work at the servers where drivers log in with the present one. A typing error would
-    /// otherwise stop their rotations, and restart the database with it. A staged value is not yet meant to work.
+    /// otherwise stop their rotations, and restart the database with it.
     private func triesSeed(_ secret: Secret, for change: VersionChange) -> Bool {
-        guard secret.workingSeedVersion != 0, secret.workingSeedVersion == secret.completed, secret.updatesNoServer,
-            !change.force, change.rollout?.stage != true, !store.earlier.endsLoginsUnasked
-        else { return false }
+        guard secret.workingSeedVersion != 0, !change.force, !store.earlier.endsLoginsUnasked else { return false }
         return !store.rotatingLogins.secrets(administeredWith: secret).isEmpty
     }
 

@@ -133,7 +133,8 @@ package struct DriverAndHookPacer {
         let next = endings.nextCall(for: call, in: store, at: now)
         guard var run = DriverOrHookRun(next, for: call, in: store, around, at: time), mayStart(run, store, at: now)
         else { return nil }
-        switch logins.judgeStart(of: run, in: store, at: now, time: time) {
+        // Tasks that are to return from a bad version must not wait for the pause after a refused seed.
+        switch run.isBeforeReturn ? .start : logins.judgeStart(of: run, in: store, at: now, time: time) {
         case .start: break
         case .wait: return nil
         case .fail(let obstacle): run.obstacle = obstacle

@@ -33,7 +33,9 @@ package struct DriverOrHookRun: Sendable {
     private let seedNames: StringMap
     /// The try for which a rollout waits, if this run answers one.
     package let loginTry: LoginTry?
-    /// Why such a try does not wait for its server: the server's stack is stopped, perhaps for days.
+    /// Whether that rollout is to be reversed, so that tasks have a bad version meanwhile.
+    let isBeforeReturn: Bool
+    /// Why such a try does not wait for its server to start.
     private var stoppedServer: String?
     /// The services that the program connects to.
     package private(set) var servers: [ServerState] = []
@@ -80,6 +82,7 @@ package struct DriverOrHookRun: Sendable {
         guard let secret = store.secret(call.secret) else { return nil }
         dueCall = due ?? call
         loginTry = secret[version: call.version]?.hook?.tries.first { due ?? call == call && $0.isAnswered(by: call) }
+        isBeforeReturn = loginTry != nil && store.activeRollout(of: secret)?.isReturning == true
         let isGenerating = call.program == .obtain && secret.spec?.driver == nil
         seedNames = store.rotationQueries.seedNames(of: secret, version: call.version)
         guard var seeds = isGenerating ? [] : store.rotationQueries.seedVersions(of: secret, named: seedNames) else {
@@ -136,6 +139,8 @@ package struct DriverOrHookRun: Sendable {
         }
         if loginTry != nil, let stopped = bound.compactMap(store.service(boundAs:)).first(where: \.isStopped) {
             stoppedServer = "its server is stopped; conclave stack start \(stopped.stack)"
+        } else if isBeforeReturn, servers.contains(where: \.isStarting) {
+            stoppedServer = "its server has no running task"
         }
         if isServersOwn { inheritedVersion = store.versionReaders.inheritedVersion(of: secret) ?? 0 }
     }
@@ -168,7 +173,7 @@ package struct DriverOrHookRun: Sendable {
 
     /// Whether a program that has ended with this code is run again in a moment, without counting as failed.
     package func isPostponed(by code: DriverExit?) -> Bool {
-        let isServerWarmingUp = code == .away && servers.contains(where: \.isWarmingUp)
+        let isServerWarmingUp = code == .away && !isBeforeReturn && servers.contains(where: \.isWarmingUp)
         let isCredentialSpreading = code == .notYet && mayBePostponed && call.program == .prepare
         return isServerWarmingUp || isCredentialSpreading
     }

@@ -51,10 +51,14 @@ package struct SessionList {
             age.map { $0 < time.milliseconds(until: seen) } ?? false
         }
         func counts(_ session: Session) -> Bool {
-            if isAfter(rule.since, age: session.begunAgo, seen: run.lowerBound) { return true }
-            guard rule.noticed == .zero else { return known != 0 && session.id > known }
-            let reset = rule.since.adding(milliseconds: Self.resetMilliseconds)
-            return isAfter(reset, age: session.activeAgo, seen: run.lowerBound)
+            guard rule.noticed == .zero || rule.restarted.contains(session.address) else {
+                return isAfter(rule.since, age: session.begunAgo, seen: run.lowerBound)
+                    || known != 0 && session.id > known
+            }
+            let ended = rule.noticed == .zero ? rule.since : rule.ended
+            return isAfter(ended, age: session.begunAgo, seen: run.lowerBound)
+                || isAfter(
+                    ended.adding(milliseconds: Self.resetMilliseconds), age: session.activeAgo, seen: run.lowerBound)
         }
         var reprieve = LoginReprieve()
         if let session = sessions.first(where: counts) {

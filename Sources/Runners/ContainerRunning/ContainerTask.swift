@@ -30,8 +30,8 @@ package final class ContainerTask: KeptTask {
     private var isAdopted = false
     /// The user of its program, as the host sees it; `nil`: the program had ended before it was looked at.
     private(set) var user: SavedLoginSearch.Reader?
-    /// The host's path and the container's path of each writable mount, once the engine has named them.
-    var writableMounts: [(source: String, target: String)]?
+    /// Its writable mounts, once the engine has named them.
+    var writableMounts: [WritableMount]?
     private var watchdog: Watchdog?
     private var timers: [ContainerLifecycle.Timer: any Platform.Timer] = [:]
     private var prepared: ((Result<PreparedTask, ContainerLifecycle.PreparationFailure>) -> Void)?

@@ -234,7 +234,8 @@ package final class ProcessRunner: Runner, TaskKeeper {
         guard let launch = tasks[task]?.launch else { return host.time.atEndOfTurn { done(nil) } }
         let mounts = (launch.spec.program?.mounts ?? []).filter { $0.type == .bind && !$0.readOnly }
         let reader = SavedLoginSearch.Reader(uid: launch.uid, gid: launch.gid, groups: launch.groups)
-        SavedLoginSearch(look, in: mounts.map { ($0.source, $0.target) }, as: reader).run(on: host.work, done: done)
+        SavedLoginSearch(look, in: mounts.map { .init(source: $0.source, target: $0.target) }, as: reader).run(
+            on: host.work, done: done)
     }
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {

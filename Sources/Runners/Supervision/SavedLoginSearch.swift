@@ -35,6 +35,19 @@ package struct SavedLoginSearch: Sendable {
         }
     }
 
+    package struct Mount: Sendable {
+        let source: String
+        let target: String
+        /// Whether the source may be a mere mount point by now: an engine unmounts a network volume when its container ends.
+        let mayBeUnmounted: Bool
+
+        package init(source: String, target: String, mayBeUnmounted: Bool = false) {
+            self.source = source
+            self.target = target
+            self.mayBeUnmounted = mayBeUnmounted
+        }
+    }
+
     /// A folder to list; or, with `files`, some of its files that are left to read.
     private struct Visit {
         let mount: MountReader
@@ -51,11 +64,11 @@ package struct SavedLoginSearch: Sendable {
     private static let kernelFolders = ["/proc", "/sys", "/dev"]
 
     private let look: LoginLook
-    private let mounts: [(source: String, target: String)]
+    private let mounts: [Mount]
     private let reader: Reader?
 
     /// - Parameter reader: `nil`: the daemon's own user.
-    package init(_ look: LoginLook, in mounts: [(source: String, target: String)], as reader: Reader?) {
+    package init(_ look: LoginLook, in mounts: [Mount], as reader: Reader?) {
         self.look = look
         self.mounts = mounts.filter { mount in
             mount.source.hasPrefix("/dev/shm/")
@@ -73,7 +86,9 @@ package struct SavedLoginSearch: Sendable {
     private func search() -> LoginFindings? {
         // Only root may pass the folders above a volume.
         let opened = mounts.compactMap { MountReader(source: $0.source, target: $0.target) }
-        guard opened.count == mounts.count else { return nil }
+        guard opened.count == mounts.count,
+            !zip(mounts, opened).contains(where: { $0.mayBeUnmounted && $1.isEmptyFolder })
+        else { return nil }
         if let reader, geteuid() == 0 {
             guard unsafe cl_read_files_as(reader.uid, reader.gid, reader.groups, reader.groups.count) == 0 else {
                 return nil
@@ -101,8 +116,6 @@ package struct SavedLoginSearch: Sendable {
                 findings.reread.append(path)
                 continue
             }
-            // The folder of a network volume is empty while no container runs.
-            if look.isAfterEnd, mount.isEmptyFolder { continue }
             switch unsafe mount.read(mount.names(of: path) ?? [], for: sought, buffer) {
             case .unreadable: continue
             case .missing: break

@@ -39,7 +39,7 @@ extension RolloutRules {
         var objects = targets.compactMap { target in
             tx.store.versioned(target.source).map { (object: $0, to: target.version) }
         }
-        guard let spec else {
+        guard var spec else {
             for (object, to) in objects where object.standing != nil {
                 completeVersion(to, of: object.source, nil, &tx)
             }
@@ -77,6 +77,13 @@ extension RolloutRules {
             LoginTryRules.returnRollout(&rollout, &tx)
             putRollout(rollout, &tx)
             return (rollout.id, false)
+        }
+        if spec.triesSeeds, !tx.earlier.endsLoginsUnasked {
+            // A staged value is not yet meant to work.
+            let seeds = spec.stage ? [] : moving.compactMap { $0.object as? Secret }
+            spec.triesSeeds = seeds.contains { [store = tx.store] in
+                !store.rotatingLogins.secrets(administeredWith: $0).isEmpty
+            }
         }
         let awaitsSomebody = spec.stage || spec.triesSeeds && !tx.earlier.endsLoginsUnasked
         guard awaitsSomebody || moving.contains(where: { object, to in isWatched(object, to: to, tx.store) }) else {

@@ -32,10 +32,11 @@ enum SavedLoginRules {
 
     /// The end of a task that never had an old login must not excuse that login's sessions.
     private static func hadOnlyCompleted(_ task: StoredTask, of secret: Secret, _ store: ReplicatedStore) -> Bool {
-        guard !secret.oldCredentials.isEmpty, let rollout = store.rollouts[secret.standing?.rolloutID ?? .none],
-            rollout.state.hasEnded
-        else { return false }
-        return task.creation > rollout.meta?.revision ?? .zero
+        guard !secret.oldCredentials.isEmpty else { return false }
+        guard let rollout = store.rollouts[secret.standing?.rolloutID ?? .none] else {
+            return task.meta?.created ?? .zero > secret.standing?.replaced ?? .zero
+        }
+        return rollout.state.hasEnded && task.creation > rollout.meta?.revision ?? .zero
     }
 
     /// Earlier levels have searched no task as it ended, so any stopped client with data may have saved its login.

@@ -261,7 +261,7 @@ extension LoginHolder {
         LoginHolder {
             $0.version = version
             $0.reason = "a service may still use it"
-            $0.advice = "ask an administrator for the output of conclave problem ls"
+            $0.advice = "conclave problem ls"
             $0.isEvidence = isEvidence
             $0.outlivesTasks = outlivesTasks
             $0.isOfSuccessor = isOfSuccessor

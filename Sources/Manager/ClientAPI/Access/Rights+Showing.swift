@@ -89,9 +89,12 @@ extension Rights {
             cut.holding = shown.holding
             cut.using = shown.using
         }
-        // A holder may be a task of another stack.
-        if shown.services.contains(where: { !sees(serviceOrTaskOf: $0) }) {
-            cut.loginHolders = cut.loginHolders.map(\.withoutNames)
+        cut.awaitsVerdict = shown.awaitsVerdict
+        // A holder may be a service of another stack, also one that is removed.
+        let savers = secret.versions.flatMap { $0.hook?.savedIn ?? [] }.map(\.service)
+        let hasHiddenSaver = savers.contains { !sees(serviceOrTaskOf: $0) && !$0.hasPrefix("\(secret.stack)_") }
+        if detail != .whole || hasHiddenSaver || shown.services.contains(where: { !sees(serviceOrTaskOf: $0) }) {
+            cut.loginHolders = shown.loginHolders.map(\.withoutNames)
             for index in secret.versions.indices { cut.secret?.versions[index].hook?.savedIn = [] }
         }
         cut.services = shown.services.filter(sees(serviceOrTaskOf:))

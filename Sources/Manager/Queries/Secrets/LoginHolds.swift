@@ -89,12 +89,18 @@ package struct LoginHolds {
         rule.since = max(secret.standing?.lastClientEnd ?? .zero, oldest)
         let meta = store.rollouts[secret.standing?.rolloutID ?? .none]?.meta
         let changed = meta?.updated ?? secret.standing?.replaced ?? .zero
-        let hasNotifiedTask = store.tasks(using: secret.source).contains { task in
-            let line = ledger[task.id]?[secret.source]
-            return task.meta?.created ?? .zero <= changed && (line?.atStart != true || task.kind == .grant)
-                && !store.rotationState.isServed(secret.source, by: task.serviceName)
+        let clients = store.tasks(using: secret.source).filter {
+            !store.rotationState.isServed(secret.source, by: $0.serviceName)
         }
-        guard hasNotifiedTask else { return rule }
+        func wasNotified(_ task: StoredTask) -> Bool {
+            let isOlder = task.meta?.created ?? .zero <= changed
+            return isOlder && (ledger[task.id]?[secret.source]?.atStart != true || task.kind == .grant)
+        }
+        guard clients.contains(where: wasNotified) else { return rule }
+        // One notified service must not excuse the sessions of another that was restarted.
+        let restarted = clients.filter { !wasNotified($0) }.flatMap(\.addresses)
+        rule.restarted = restarted.prefix(Self.mostAddresses).map { "\(IPv4Address($0.address))" }
+        rule.ended = rule.since
         rule.noticed = meta?.created ?? changed
         let overlap = store.rollouts[secret.standing?.rolloutID ?? .none]?.spec?.overlapMilliseconds ?? 0
         rule.since = max(rule.since, changed.adding(milliseconds: max(overlap, Self.noticeMilliseconds)))
@@ -102,6 +108,7 @@ package struct LoginHolds {
     }
 
     private static let noticeMilliseconds: UInt64 = 60_000
+    private static let mostAddresses = 256
 }
 
 // MARK: - In words

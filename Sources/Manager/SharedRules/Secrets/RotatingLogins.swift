@@ -44,10 +44,13 @@ package struct RotatingLogins {
         store.sharedSecret(login.secretID)?.value[version: login.version]?.hook?.ownTry
     }
 
-    /// The secrets whose drivers log in as the administrator with `seed`. A Redis that starts with its seed is left out: it
+    /// The secrets whose drivers have logged in as the administrator with the present `seed`. A Redis that starts with its seed is left out: it
     /// accepts a new one only after the restart that the seed's rollout brings.
     package func secrets(administeredWith seed: Secret) -> [Secret] {
-        store.seededSecrets(of: seed).filter { user in
+        guard seed.workingSeedVersion != 0, seed.workingSeedVersion == seed.completed, seed.updatesNoServer else {
+            return []
+        }
+        return store.seededSecrets(of: seed).filter { user in
             guard user.rotationSpec.seeds[LoginContract.passwordSeed]?.folded == seed.name.folded,
                 let present = user[version: user.completed], present.isValidLogin,
                 present.obtained?.driver == user.spec?.driver
@@ -117,9 +120,19 @@ extension RotatingLogins {
     package func answers(_ task: StoredTask, for file: SavedLogin) -> Bool {
         guard file.service == task.serviceName else { return false }
         if file.isAt(task) { return true }
-        let isSuccessor = file.nodeID == task.nodeID || file.nodeID == .none || task.slot != 0 && file.slot == task.slot
+        let isSuccessor =
+            file.nodeID == .none || task.slot != 0 && file.slot == task.slot
+            || file.nodeID == task.nodeID && sharesWithOtherSlots(file.path, task)
         return isSuccessor
             && !store.sharedTasks(of: task.serviceID).contains { $0.value.isAlive && file.isAt($0.value) }
+    }
+
+    /// Whether all of a service's tasks on one node see the same file at a path; or, for an empty path, at every path.
+    private func sharesWithOtherSlots(_ path: String, _ task: StoredTask) -> Bool {
+        let mounts = (task.spec?.program?.mounts ?? []).filter { $0.type != .tmpfs && !$0.readOnly }
+        let hasOwnSource = mounts.contains { $0.source.isEmpty || $0.source.contains("{{") }
+        let kept = store.services.read(task.serviceID) { $0.keptVolumes.map(\.target) } ?? []
+        return !hasOwnSource && !kept.contains { path.isEmpty || path.hasPrefix($0) }
     }
 }
 

@@ -25,7 +25,12 @@ struct OldLogins {
                 shown = list.secrets.first ?? ShownSecret()
                 return shown.awaitsVerdict ? "" : nil
             }
-            guard let secret = shown.secret, !shown.awaitsVerdict else { continue }
+            guard let secret = shown.secret else { continue }
+            guard !shown.awaitsVerdict else {
+                let why = shown.loginHolders.first { !$0.outlivesTasks }.map { ": \($0.reason)" } ?? ""
+                session.printWarning("the old login of \(secret.name) has not ended yet\(why); see conclave status")
+                continue
+            }
             let now = Timestamp(rawValue: UInt64(clamping: Session.wallClock))
             let kept = shown.loginHolders.filter { holder in
                 holder.outlivesTasks && holder.version != secret.completed
@@ -57,7 +62,8 @@ struct OldLogins {
         guard secret.versions.contains(where: \.isValidLogin), !session.parsed.isGiven("retire") else { return nil }
         var shown = ShownSecret()
         var hasService: Bool?
-        _ = try session.poll(for: max(.zero, limit - .now), firstPause: .milliseconds(10)) { (_) throws(Failure) in
+        let missing = try session.poll(for: max(.zero, limit - .now), firstPause: .milliseconds(10)) {
+            (_) throws(Failure) in
             shown = try SecretCommands.findSecret(secret.id.description, session)
             guard !shown.services.isEmpty else { return nil }
             if hasService == nil {
@@ -67,6 +73,13 @@ struct OldLogins {
                 }
             }
             return hasService == true ? nil : ""
+        }
+        guard missing == nil else {
+            throw Failure(
+                .conflict,
+                "secret \(secret.name) is still in use by the tasks of \(shown.services.joined(separator: ", "))",
+                try: "this command again, once they have ended"
+            ).because(.inUse)
         }
         return hasService == true ? nil : shown.loginHolders.first(where: \.outlivesTasks)
     }

@@ -22,6 +22,7 @@ struct PieceUpload {
         }
         deploy.prune = isWhole && session.parsed.has("prune")
         deploy.rollout = try RolloutFlags.rolloutSpec(session)
+        deploy.rollout?.triesSeeds = !session.parsed.has("force")
     }
 
     mutating func stagePiece(_ piece: PieceContent) throws(Failure) { try stage(PutPiece { $0.piece = piece }) }

@@ -22,7 +22,9 @@ enum RolloutFlags {
     static let leaked = Flag.boolean(
         "leaked", nil, "For a signing key: stop accepting the old key at once, and never roll back to it")
     static let force = Flag.boolean(
-        "force", nil, "Allow an expired certificate, a value that a compromised node held, or a change of a data key")
+        "force", nil,
+        "Allow an expired certificate, a value that a compromised node held, a change of a data key, or an untried seed"
+    )
 
     static let version: [Flag] = [
         .text("note", nil, "string", "Note to store with the version, shown in its history"),

@@ -123,10 +123,11 @@ struct RolloutWatch {
         var hasCredential = false
         for step in rollout.steps.prefix(8) where step.secretID != .none && step.from != step.to {
             guard let secret = try? SecretCommands.findSecret(step.secretID.description, session).secret,
-                secret.head.isEmpty,
-                secret.hasCredential(step.from) || secret.newest?.obtained?.sole == true
+                secret.head.isEmpty
             else { continue }
-            hasCredential = true
+            // An operator sees the state of a credential, but not its driver.
+            if secret.versions.contains(where: { $0.hook != nil }) { hasCredential = true }
+            guard secret.hasCredential(step.from) || secret.newest?.obtained?.sole == true else { continue }
             var behind: [(task: StoredTask, line: HeldVersion)] = []
             // A program that was just notified may need a moment to open the file.
             _ = try? session.poll(for: .seconds(2)) { (ask) throws(Failure) in

@@ -30,7 +30,10 @@ extension ShownSecret {
 
 extension Session {
     /// Waits until the servers have been asked about a seed's new value, and fails if its rollout was given up for that.
-    func awaitSeedTry(in id: RolloutID) throws(Failure) {
+    /// With `--wait`, the rollout's watch reports that.
+    func awaitSeedTry(after reply: Reply) throws(Failure) {
+        guard reply.triesSeed, !parsed.has("wait") else { return }
+        let id = reply.rolloutID
         var rollout = Rollout()
         let missing = try poll(firstPause: .milliseconds(10)) { (ask) throws(Failure) in
             let shown = try RolloutCommands.rollout(in: try ask(.listRollouts(objectRequest(id.description))))

@@ -15,7 +15,7 @@ extension Session {
         let kind = request.secret == nil ? "config" : "secret"
         let reply = try askDaemon(
             request.secret.map { .replaceSecret($0) } ?? .replaceConfig(request.config ?? ReplaceConfig()))
-        if reply.triesSeed, !parsed.has("wait") { try awaitSeedTry(in: reply.rolloutID) }
+        try awaitSeedTry(after: reply)
         // A script that follows the rollout reads nothing but JSON.
         if !parsed.has("wait") { print(name) }
         guard hasContent else { return 0 }

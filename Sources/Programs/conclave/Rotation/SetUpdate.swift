@@ -41,6 +41,7 @@ enum SetUpdate {
         }
         guard !session.parsed.has("dry-run") else { return try upload.previewPieces() }
         let reply = try upload.publishPieces()
+        try session.awaitSeedTry(after: reply)
         for member in set.secrets + set.configs where !session.parsed.has("wait") { session.print(member.name) }
         return try session.reportRollout(reply, of: "the set", kind: "secret", name: reply.rolloutID.short)
     }

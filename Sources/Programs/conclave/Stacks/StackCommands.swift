@@ -70,7 +70,8 @@ enum StackCommands {
             Flags.dryRun,
             .boolean(
                 "force", nil,
-                "Allow an older value of a secret, an expired certificate, or a value that a compromised node held"),
+                "Allow an older value of a secret, an expired certificate, an untried seed, or a value that a compromised node held"
+            ),
         ] + RolloutFlags.pace, arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in
         let stack = session.parsed.arguments[0]

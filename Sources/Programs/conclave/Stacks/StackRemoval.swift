@@ -106,10 +106,6 @@ struct StackRemoval {
             if let user = seedUsers[object.key] {
                 return session.printNote("Keeping \(object.key): the driver of \(user) needs it")
             }
-            if let secret = object.stored, let reason = try reasonToKeepLogin(of: secret, until: limit) {
-                for seed in secret.rotationSpec.seedNames { seedUsers["secret \(seed)"] = secret.name }
-                return session.printNote("Keeping \(object.key): \(reason)")
-            }
             let dependents = removed.filter { $0.needs.contains(object.key) }.compactMap(\.service)
             if object.service != nil, !dependents.isEmpty {
                 awaitEnd(of: dependents)
@@ -120,6 +116,9 @@ struct StackRemoval {
             let needsServer = object.secret?.boundServices.isEmpty == false
             do throws(Failure) {
                 let index = try remove(object, until: needsServer ? session.removalLimit() : limit)
+                for seed in index == .zero ? object.stored?.rotationSpec.seedNames ?? [] : [] {
+                    seedUsers["secret \(seed)"] = object.name
+                }
                 if case .deleteSecret = object.operation { secretRemoved = max(secretRemoved, index) }
             } catch {
                 if needsServer { spared.formUnion(object.needs) }
@@ -133,13 +132,6 @@ struct StackRemoval {
             try networks.remove(network, until: limit)
         }
         return code == 0 ? last : code
-    }
-
-    private func reasonToKeepLogin(of secret: Secret, until limit: ContinuousClock.Instant) throws(Failure) -> String? {
-        let end = secret.boundServices.isEmpty ? limit : try session.removalLimit()
-        return try OldLogins(session: session).holderAgainstRemoval(of: secret, until: end).map {
-            "its login stays valid, since \($0.reason); conclave secret rm --retire=false removes it"
-        }
     }
 
     private var retiresLogins: Bool { !session.parsed.isGiven("retire") || session.parsed.has("retire") }
@@ -239,8 +231,16 @@ struct StackRemoval {
     ///
     /// - Returns: the entry that removed the object; zero: it stays.
     private func remove(_ object: Removable, until limit: ContinuousClock.Instant) throws(Failure) -> Index {
-        session.printNote("Removing \(object.key)")
         do throws(Failure) {
+            if let secret = object.stored,
+                let holder = try OldLogins(session: session).holderAgainstRemoval(of: secret, until: limit)
+            {
+                session.printNote(
+                    "Keeping \(object.key): its login stays valid, since \(holder.reason); "
+                        + "conclave secret rm --retire=false removes it")
+                return .zero
+            }
+            session.printNote("Removing \(object.key)")
             if let secret = object.secret, retiresLogins {
                 try SecretRemoval.retireCredentials(of: secret, until: limit, session)
             }

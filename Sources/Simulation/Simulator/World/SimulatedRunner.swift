@@ -1,5 +1,6 @@
 import Bytes
 import Containers
+import Masking
 import Meanings
 import Model
 import Platform
@@ -274,6 +275,22 @@ package final class SimulatedRunner: Runner, ContainerEngine {
 
     package func usage(_ task: TaskID, done: @escaping (Result<TaskUsage, SystemError>) -> Void) {
         world.plan(after: 100, in: process) { done(.success(TaskUsage())) }
+    }
+
+    package func searchLogins(_ look: LoginLook, in task: TaskID, done: @escaping (LoginFindings?) -> Void) {
+        world.plan(after: 1000 + world.below(50_000), in: process) { [self] in
+            guard !needsDeadEngine, let program = host.programs[task] else { return done(nil) }
+            let files = world.behaviour?.writtenFiles(of: program, on: host) ?? [:]
+            let sought = SoughtLogins(look.logins)
+            var findings = LoginFindings()
+            findings.reread = look.paths
+            for (path, content) in files.sorted(by: { $0.key < $1.key })
+            where look.budget > .zero || look.paths.contains(path) {
+                let logins = unsafe content.withUnsafeBytes { unsafe sought.logins(in: $0) }
+                findings.found += logins.map { FoundLogin($0, in: path) }
+            }
+            done(findings)
+        }
     }
 
     package func cleanUp(_ task: TaskID, done: @escaping (Result<Void, SystemError>) -> Void) {

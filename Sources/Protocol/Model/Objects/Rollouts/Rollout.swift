@@ -57,7 +57,7 @@ public struct RolloutSpec: Message {
     public var rollback = false
     /// The signing keys that are replaced have leaked: no task goes on accepting them, and nothing is rolled back. Level 13.
     public var leaked = false
-    /// Set by the leader: the new value is first tried at the servers where drivers log in with it. Level 14.
+    /// A new value is first tried at the servers where drivers log in with it. Level 14.
     public var triesSeeds = false
     public var unknown = UnknownFields()
 

@@ -63,6 +63,11 @@ public struct SessionRule: Message {
     public var since = Timestamp.zero
     /// From when running tasks were told of the new login; 0: all tasks that had the old one have ended.
     public var noticed = Timestamp.zero
+    /// With `noticed`: the addresses of tasks that began with the new login. Their sessions are judged as without it,
+    /// by `ended`.
+    public var restarted: [String] = []
+    /// When the last task ended that had an old login.
+    public var ended = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -71,6 +76,8 @@ public struct SessionRule: Message {
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.uint64(1, "since", &since)
         try coder.uint64(2, "noticed", &noticed)
+        try coder.strings(3, "restarted", &restarted)
+        try coder.uint64(4, "ended", &ended)
         try coder.unknown(&unknown)
     }
 }
