@@ -95,11 +95,34 @@ struct SigningKeyTests {
         world.set(2, .down)
         try world.changeKey(to: 2)
         world.passKeys()
-        #expect(world.keyRollout.isAnnouncing && world.keyRollout.message.hasSuffix("conclave node rm n2"))
+        #expect(world.keyRollout.isAnnouncing && world.keyRollout.message.hasSuffix("conclave node lost n2"))
         #expect(!world.keys.contains("1 2 2"))
         world.removeNode(2)
         world.passKeys()
         #expect(world.keys == ["1 2 2", "1 2 2"])
+    }
+
+    @Test func `a node that is declared lost holds up neither a new key nor the end of an old one`() throws {
+        let lost = Command.declareLost(DeclareLost { $0.nodes = ["n2"] })
+        var world = try World()
+        world.set(2, .down)
+        try world.changeKey(to: 2)
+        world.passKeys()
+        #expect(world.run(lost).failure == nil)
+        world.passKeys()
+        #expect(world.keys == ["1 2 2", "1 2 2"])
+
+        world = try World()
+        try world.changeKey(to: 2)
+        world.passKeys()
+        world.set(2, .down)
+        world.changeKey { $0.retiresOld = true }
+        world.passKeys()
+        #expect(world.keys == ["1 2 2", "1 2 2"])
+        #expect(world.problems.contains { $0.knownCode == .versionsKept && $0.advice.hasSuffix("node lost n2") })
+        world.run(lost)
+        world.passKeys()
+        #expect(world.keys == ["2 2 2", "2 2 2"])
     }
 
     @Test func `a node that returns has the grace period to stop its old task`() throws {
@@ -142,7 +165,7 @@ struct SigningKeyTests {
         }
         try world.changeKey(to: 2)
         world.passKeys()
-        #expect(world.keyRollout.isAnnouncing && world.keyRollout.message.hasSuffix("conclave node rm n2"))
+        #expect(world.keyRollout.isAnnouncing && world.keyRollout.message.hasSuffix("conclave node lost n2"))
         world.bringBack(2)
         world.passKeys(seconds: 30)
         #expect(world.keys == ["1 2 2", "1 2 2"])
