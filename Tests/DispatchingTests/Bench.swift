@@ -247,7 +247,7 @@ extension Assignment {
             case .grantRefusals: "grantRefusals"
             case .withdrawal: "withdrawal"
             case .nextImage: "nextImage"
-            case .watchedPlaces: nil
+            case .watchedPlaces, .loginSearch: nil
             case nil: "nothing"
             }
         }

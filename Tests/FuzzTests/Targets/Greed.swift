@@ -180,7 +180,7 @@ private struct JoinedCores {
         case .awaitIdle(let task, _): toAgent.append(.runner(task, .idle))
         case .readListeners(let task, _): toAgent.append(.runner(task, .listeners(nil)))
         case .prove(let next, _): toAgent.append(.runner(next.taskID, .proved(next.revision, digest: nil)))
-        case .watchPlaces, .noteVolumeRules: break
+        case .watchPlaces, .watchLogins, .noteVolumeRules: break
         case .hangUp, .discard, .forget, .remember, .wakeAt, .view, .releaseHost: break
         }
     }

@@ -123,6 +123,7 @@ final class LightWorker {
         case .stop(let id, _): answerAsRunner(id, .program(.ended(code: 0, reason: "")))
         case .cleanUp(let id): answerAsRunner(id, .cleaned)
         case .forget, .view, .releaseHost, .awaitWithdrawal, .awaitIdle, .readListeners, .prove, .watchPlaces,
+            .watchLogins,
             .noteVolumeRules,
             .abandonPreparation:
             break
