@@ -136,6 +136,7 @@ enum SecretRules {
         guard let added = update.added, VersionRules.needsNoCheck(adding: added, to: secret) else { return false }
         guard case .none = command.spec, let change = command.change, !change.rotate, change.rollout?.stage != true
         else { return false }
+        guard change.rollout?.triesSeeds != true || tx.earlier.endsLoginsUnasked else { return false }
         guard !secret.versions.isEmpty, !secret.mayRotate else { return false }
         let traits = tx.store.traits(of: secret)
         guard !traits.isReadWithoutLeader, !traits.hasTwoRounds else { return false }
