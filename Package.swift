@@ -199,7 +199,7 @@ let targets: [Target] = [
         "Sources/Runners/TaskHelper", "HostAccess", "Model", "Platform", exclude: ["Helper"], plugins: ["EmbedHelper"]),
     module("Sources/Runners/SecretFiles", "Bytes", "HostAccess", "Meanings", "Model", "Platform"),
     module(
-        "Sources/Runners/Supervision", "Bytes", "CLinux", "Containers", "DockerJSON", "HTTP", "HostAccess", "Masking",
+        "Sources/Runners/Supervision", "Bytes", "Containers", "DockerJSON", "HTTP", "HostAccess", "Masking",
         "Meanings", "Model",
         "Platform", "SecretFiles", "TaskHelper", "Text", "Wire"),
     module(

@@ -51,7 +51,7 @@ struct FuzzTarget: Sendable {
             .consumerStates,
             .registries, .loginPairs, .jsonPath, .retryAfter, .stsAnswer, .listedKey,
             .reactions,
-            .schedule, .rotationSchedule, .driverOutput, .checkOutput, .zone, .ports,
+            .schedule, .rotationSchedule, .driverOutput, .checkOutput, .sessionList, .zone, .ports,
             .dns, .networkFiles, .dockerSpecs, .dockerRequests, .moveJournal, .volumeCalls,
         ]
 }

@@ -136,6 +136,10 @@ package final class LinuxFiles: Files {
         unsafe cl_is_other_file(source, "/proc/\(pid)/root", target) == 1
     }
 
+    package func takeRights(uid: UInt32, gid: UInt32, groups: [UInt32]) -> Bool {
+        unsafe cl_read_files_as(uid, gid, groups, groups.count) == 0
+    }
+
     @discardableResult
     package func remove(_ path: String) throws(SystemError) -> Bool {
         guard let found = try status(path) else { return false }

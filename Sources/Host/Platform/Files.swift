@@ -43,6 +43,8 @@ package protocol Files: AnyObject, Sendable {
     /// Whether `source` now leads to another folder or file than a process has mounted at `target`. `false` also if that
     /// can't be told. May block for long on a network file system.
     func isOtherFile(_ source: String, than target: String, of pid: UInt32) -> Bool
+    /// Gives the calling thread, and no other, this user's rights over files, until the thread ends. Needs root.
+    func takeRights(uid: UInt32, gid: UInt32, groups: [UInt32]) -> Bool
     /// The bytes that `path` occupies on its disk, without holes, and the bytes that are free there for any user.
     /// `nil`: the path does not exist, or the file system does not report them.
     func space(of path: String) -> (taken: UInt64, free: UInt64)?

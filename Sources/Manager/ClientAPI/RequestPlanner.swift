@@ -238,11 +238,9 @@ extension RequestPlanner {
     }
 
     /// Whether a new value must first work at the servers where drivers log in with the present one. A typing error would
-    /// otherwise stop their rotations, and restart the database with it. A staged value is not yet meant to work.
+    /// otherwise stop their rotations, and restart the database with it.
     private func triesSeed(_ secret: Secret, for change: VersionChange) -> Bool {
-        guard secret.workingSeedVersion != 0, secret.workingSeedVersion == secret.completed, secret.updatesNoServer,
-            !change.force, change.rollout?.stage != true, !store.earlier.endsLoginsUnasked
-        else { return false }
+        guard secret.workingSeedVersion != 0, !change.force else { return false }
         return !store.rotatingLogins.secrets(administeredWith: secret).isEmpty
     }
 

@@ -22,13 +22,7 @@ extension Leadership {
     /// Commits what a check has found, unless the store says so already: most checks leave no trace in the log.
     func commitCheck(of run: DriverOrHookRun, _ end: HookEnd, _ launch: HookLaunch?, begunWith first: ReplicatedStore) {
         let output = readCheck(of: run, end, launch, begunWith: first)
-        var check = output.check
-        // A manager of the earlier release would store something else.
-        if manager.store.earlier.endsLoginsUnasked {
-            check.otherLogins = []
-            check.asksNoPassword = false
-        }
-        commitCheck(check, of: run, output.ending)
+        commitCheck(output.check, of: run, output.ending)
     }
 
     func readCheck(of run: DriverOrHookRun, _ end: HookEnd, _ launch: HookLaunch?, begunWith first: ReplicatedStore)

@@ -45,6 +45,24 @@ extension FuzzTarget {
             try Broken.unless(!"\(check.strangers)\(check.warning)".contains("hunter2hunter2"), "a value is quoted")
         })
 
+    /// The sessions that a driver lists for an old login.
+    static let sessionList = FuzzTarget(
+        name: "session-list",
+        variants: 3,
+        seeds: { ["0\n0 4000 10 10.0.0.7\n", "70\n40 - 10 socket\n61 - 9 b\n"].map { Bytes(utf8: $0) } },
+        run: { (input) throws(Broken) in
+            let list = unsafe SessionList(String(decoding: input, as: UTF8.self))
+            let now = Timestamp(seconds: 1_800_000_000)
+            var rule = SessionRule()
+            rule.since = Timestamp(seconds: 1_799_999_990)
+            for noticed in [Timestamp.zero, Timestamp(seconds: 1_799_999_900)] {
+                rule.noticed = noticed
+                guard let reprieve = list.reprieve(by: rule, counter: 0, during: now...now) else { continue }
+                try Broken.unless(reprieve.encodedSize < 128, "a reprieve has no bound")
+                try Broken.unless(!reprieve.sessionFrom.isEmpty || reprieve.again > now, "a reprieve has no reason")
+            }
+        })
+
     /// The text of `--rotate-every`.
     static let rotationSchedule = FuzzTarget(
         name: "rotation-schedule",

@@ -51,7 +51,7 @@ enum LoginTryRules {
         var tries: [(login: SourceVersion, seed: SourceVersion?)] = store.rotatingLogins.logins(of: rollout).map {
             ($0, nil)
         }
-        guard rollout.spec?.triesSeeds == true, rollout.batches.isEmpty, !store.earlier.endsLoginsUnasked else {
+        guard rollout.spec?.triesSeeds == true, rollout.batches.isEmpty else {
             return tries
         }
         for step in rollout.steps where step.from != step.to {

@@ -133,7 +133,7 @@ enum TaskRules {
         var status = status
         status.message = status.message.prefix(bytes: Limits.sentenceBytes)
         status.error = status.error.prefix(bytes: Limits.sentenceBytes)
-        status.loginFindings = nil
+        if !tx.earlier.endsLoginsUnasked { status.loginFindings = nil }
         if isExplanation {
             guard status.message != task.status?.message || status.error != task.status?.error else { return }
         } else if status.state == .shutdown, status.error.isEmpty {

@@ -100,8 +100,7 @@ extension Planner {
                     $0.opened = opened
                     $0.revision = object.meta?.revision ?? .zero
                     $0.rolloutID = object.standing?.rolloutID ?? .none
-                    guard let secret, !view.store.earlier.endsLoginsUnasked,
-                        secret.oldCredentials.contains(where: \.isValidLogin)
+                    guard let secret, secret.oldCredentials.contains(where: \.isValidLogin)
                     else { return }
                     $0.sessions = view.store.loginHolds.sessionRule(of: secret, ledger: view.ledger)
                 })

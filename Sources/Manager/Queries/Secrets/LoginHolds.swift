@@ -39,7 +39,7 @@ package struct LoginHolds {
             let holder = silent.first { version.created <= store.node($0.nodeID)?.status?.since ?? .zero }
             if let holder, !version.exposed { holds.append(.silentTask(holder)) }
             if !version.exposed { holds += rememberedHolds(on: version) }
-            if version.isValidLogin, !store.earlier.endsLoginsUnasked {
+            if version.isValidLogin {
                 if let unanswered, !version.exposed { holds.append(.search(unanswered.task)) }
                 if lacksSuccessor { holds.append(.noSuccessor) }
             }
@@ -89,12 +89,18 @@ package struct LoginHolds {
         rule.since = max(secret.standing?.lastClientEnd ?? .zero, oldest)
         let meta = store.rollouts[secret.standing?.rolloutID ?? .none]?.meta
         let changed = meta?.updated ?? secret.standing?.replaced ?? .zero
-        let hasNotifiedTask = store.tasks(using: secret.source).contains { task in
-            let line = ledger[task.id]?[secret.source]
-            return task.meta?.created ?? .zero <= changed && (line?.atStart != true || task.kind == .grant)
-                && !store.rotationState.isServed(secret.source, by: task.serviceName)
+        let clients = store.tasks(using: secret.source).filter {
+            !store.rotationState.isServed(secret.source, by: $0.serviceName)
         }
-        guard hasNotifiedTask else { return rule }
+        func wasNotified(_ task: StoredTask) -> Bool {
+            let isOlder = task.meta?.created ?? .zero <= changed
+            return isOlder && (ledger[task.id]?[secret.source]?.atStart != true || task.kind == .grant)
+        }
+        guard clients.contains(where: wasNotified) else { return rule }
+        // One notified service must not excuse the sessions of another that was restarted.
+        let restarted = clients.filter { !wasNotified($0) }.flatMap(\.addresses)
+        rule.restarted = restarted.prefix(Self.mostAddresses).map { "\(IPv4Address($0.address))" }
+        rule.ended = rule.since
         rule.noticed = meta?.created ?? changed
         let overlap = store.rollouts[secret.standing?.rolloutID ?? .none]?.spec?.overlapMilliseconds ?? 0
         rule.since = max(rule.since, changed.adding(milliseconds: max(overlap, Self.noticeMilliseconds)))
@@ -102,6 +108,7 @@ package struct LoginHolds {
     }
 
     private static let noticeMilliseconds: UInt64 = 60_000
+    private static let mostAddresses = 256
 }
 
 // MARK: - In words
@@ -121,14 +128,15 @@ extension LoginHolds {
             let place = file.nodeID == .none ? "" : " on \(nodeName(file.nodeID))"
             holder.reason = "\(service) may have saved it in its data\(place), which could not be searched"
             holder.advice =
-                "let \(service) run again, so that its files are searched; or, to retire it anyway: \(retire)"
+                "let \(service) run, so that its files are searched, and upgrade Conclave on its node if that is older; "
+                + "or, to retire it anyway: \(retire)"
             holder.outlivesTasks = true
         case .saved(let file):
             holder.reason =
                 "\(Workload(storedName: file.service)) has saved it in \(file.path.printable) on \(nodeName(file.nodeID))"
             holder.advice =
-                "make the program take its login from the secret at each start, or put the current login into that file; "
-                + "the old one ends once the file no longer has it. To lock the program out instead: \(retire)"
+                "make the program take its login from the secret at each start, or put the current login into that file and "
+                + "restart the program at once; the old one ends once the file no longer has it. To lock the program out instead: \(retire)"
             holder.isEvidence = true
             holder.outlivesTasks = true
         case .session(let address):

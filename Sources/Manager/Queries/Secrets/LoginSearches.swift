@@ -57,7 +57,7 @@ package struct LoginSearches {
     package func answers(about secret: Secret, observed: [TaskID: TaskStatus]) -> [(
         task: StoredTask, findings: LoginFindings?
     )] {
-        guard !store.earlier.endsLoginsUnasked, secret.versions.contains(where: \.isValidLogin) else { return [] }
+        guard secret.versions.contains(where: \.isValidLogin) else { return [] }
         var seen: Set<String> = []
         let tasks = store.tasks(using: secret.source).filter(store.rotatingLogins.writesData)
         return tasks.sorted { $0.creation > $1.creation }.compactMap { task in

@@ -104,7 +104,9 @@ extension ProblemFinder {
                 Fault(
                     text: "the server of \(secret.name) has logins that a driver created and that belong to no secret",
                     output: names),
-                try: "remove them at the server, unless another cluster uses them; then \(again)")
+                try:
+                    "remove them at the server, unless a program has saved one or another cluster uses them; then \(again)"
+            )
         ]
     }
 
