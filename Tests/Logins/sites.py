@@ -151,11 +151,10 @@ class Site:
         self.expect_page("after stack rm and a deploy")
 
     def save_current_login(self, first):
-        """Edits the file in place. PHP reads it for each request, and Gitea only at its start."""
+        """Follows the advice: edits the file in place, and restarts the program."""
         password = r"s/\(password = '\|^PASSWD = \)[^']*/\1$DB_PASSWORD/"
         self.in_task(f'text=$(sed "s/{first}/$DB_USER/; {password}" {self.settings}); echo "$text" >{self.settings}')
-        if self.program == "gitea":
-            self.servers.must(f"conclave service update --quiet --force {self.service}")
+        self.servers.must(f"conclave service update --quiet --force {self.service}")
         self.expect_logins({self.current_user()}, "the old login ends once the file has the current one")
         self.expect_no_problem()
         self.expect_page("with the current login")

@@ -65,7 +65,7 @@ import Wire
         "ReplicatedMode": "replicas |", "GlobalMode": "|",
         "UpdateConfig": "parallelism delay_ms failure_action monitor_ms max_failure_ratio order |",
         "JobSpec": "max_concurrent schedule time_zone skip_running from_labels is_one_off |",
-        "RolloutSpec": "pace canary overlap_ms stage rollback | retires_untold leaked",
+        "RolloutSpec": "pace canary overlap_ms stage rollback tries_seeds | retires_untold leaked",
         "ExecStart":
             "command environment directory terminal input rows columns detached attaches tool_arguments "
             + "| task user task_id actor caller tool",

@@ -27,7 +27,8 @@ struct LoginWatchTests {
         watch.ask(question(round: 3))
         #expect(watch.takePause() == .zero)
         #expect(watch.budget == LoginWatch.budget)
-        #expect(watch.recordLook(LoginFindings(), for: question(round: 3))?.searched == [Self.old])
+        #expect(
+            watch.recordLook(LoginFindings(), for: question(round: 3), given: [], age: .zero)?.searched == [Self.old])
         #expect(watch.takePause() == nil)
         watch.ask(question(round: 5))
         #expect(watch.takePause() == .zero)
@@ -37,7 +38,10 @@ struct LoginWatchTests {
     @Test func `a file with a login is read again and again, without the other files`() {
         var watch = LoginWatch(question(round: 3))
         _ = watch.takePause()
-        #expect(watch.recordLook(findings([Self.saved]), for: question(round: 3))?.found == [Self.saved])
+        #expect(
+            watch.recordLook(findings([Self.saved]), for: question(round: 3), given: [], age: .zero)?.found == [
+                Self.saved
+            ])
         #expect((0..<6).map { _ in watch.takePause() } == [1, 2, 4, 8, 15, 15].map { .seconds($0) })
         #expect(watch.budget == .zero && watch.paths == [Self.saved.path])
     }
@@ -47,20 +51,44 @@ struct LoginWatchTests {
         let asked = question(round: 3, remembering: [Self.saved])
         var watch = LoginWatch(asked)
         _ = watch.takePause()
-        #expect(watch.recordLook(findings([]), for: asked) == nil)
+        #expect(watch.recordLook(findings([]), for: asked, given: [], age: .zero) == nil)
         #expect(watch.takePause() == .seconds(1))
         #expect(watch.budget == LoginWatch.budget)
         let found = isBack ? [Self.saved] : []
-        #expect(watch.recordLook(findings(found), for: asked)?.found == found)
+        #expect(watch.recordLook(findings(found), for: asked, given: [], age: .zero)?.found == found)
+    }
+
+    @Test func `a program that has run with an old login keeps it, although its file was edited`() {
+        let new = SourceVersion(Self.old.source, 2)
+        let edited = findings([FoundLogin(new, in: Self.saved.path)])
+        let asked = question(round: 3, remembering: [Self.saved])
+        var watch = LoginWatch(asked)
+        _ = watch.recordLook(findings([Self.saved]), for: asked, given: [new], age: .seconds(1))
+        var starting = watch
+        for _ in 0..<3 {
+            #expect(watch.recordLook(edited, for: asked, given: [new], age: .seconds(90))?.found == [Self.saved])
+        }
+        _ = starting.recordLook(edited, for: asked, given: [new], age: .seconds(20))
+        #expect(starting.recordLook(edited, for: asked, given: [new], age: .seconds(21))?.found == edited.found)
+    }
+
+    @Test func `a notified program may replace the login in its file at any age`() {
+        let new = SourceVersion(Self.old.source, 2)
+        let edited = findings([FoundLogin(new, in: Self.saved.path)])
+        let asked = question(round: 3)
+        var watch = LoginWatch(asked)
+        _ = watch.recordLook(findings([Self.saved]), for: asked, given: [Self.old], age: .seconds(900))
+        _ = watch.recordLook(edited, for: asked, given: [new], age: .seconds(910))
+        #expect(watch.recordLook(edited, for: asked, given: [new], age: .seconds(911))?.found == edited.found)
     }
 
     @Test func `a failed look, or one for an earlier question, is no answer and is repeated`() {
         var watch = LoginWatch(question(round: 3))
         _ = watch.takePause()
-        #expect(watch.recordLook(nil, for: question(round: 3)) == nil)
+        #expect(watch.recordLook(nil, for: question(round: 3), given: [], age: .zero) == nil)
         #expect(watch.takePause() == .seconds(1))
         watch.ask(question(round: 5))
-        #expect(watch.recordLook(LoginFindings(), for: question(round: 3)) == nil)
+        #expect(watch.recordLook(LoginFindings(), for: question(round: 3), given: [], age: .zero) == nil)
         #expect(watch.takePause() == .zero)
     }
 }

@@ -20,7 +20,11 @@ extension AgentDriver {
     func watchLogins(_ question: LoginSearch) {
         guard let phase = agent.task(question.taskID)?.phase, phase != .cleaning, phase != .cleaned else { return }
         let entry = drive(question.taskID)
-        entry.loginWatch = entry.loginWatch ?? LoginWatch(question)
+        if entry.loginWatch == nil {
+            let earlier = agent.task(question.taskID)?.status.loginFindings?.found ?? []
+            entry.loginWatch = LoginWatch(
+                question, inUse: earlier.oldLogins(beside: shownVersions(of: question.taskID)))
+        }
         entry.loginWatch?.ask(question)
         scheduleLoginLook(at: question.taskID)
     }
@@ -44,14 +48,20 @@ extension AgentDriver {
             let look = LoginLook(
                 for: watch.question.logins, rereading: watch.paths, budget: watch.budget)
             searchLogins(look, in: id, within: Self.longestLook) { [self] found in
-                if let answer = entry.loginWatch?.recordLook(found, for: watch.question) {
-                    stepAgent(.runner(id, .searched(answer)))
-                }
+                let now = environment.time.wallClock
+                let age = Duration.milliseconds((entry.since?.at ?? now).milliseconds(until: now))
+                let answer = entry.loginWatch?.recordLook(
+                    found, for: watch.question, given: shownVersions(of: id), age: age)
+                if let answer { stepAgent(.runner(id, .searched(answer))) }
                 scheduleLoginLook(at: id)
                 loginLooks.isLooking = false
                 takeNextLoginLook()
             }
         }
+    }
+
+    private func shownVersions(of id: TaskID) -> [SourceVersion] {
+        (agent.task(id)?.files.shown ?? []).map { SourceVersion($0.source, $0.version) }
     }
 
     /// Searches the files of a task whose program has ended, before the end is reported. The answer then travels with that

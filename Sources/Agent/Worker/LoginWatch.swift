@@ -8,19 +8,31 @@ import Wire
 /// The leader asks once after each rollout. While a file has a login, that file is read again and again, since the login must
 /// end when its owner has edited the file. A program that is just rewriting a file has emptied it for a moment. So a login
 /// counts as gone from a file only if a second look, at all files, agrees.
+///
+/// A program that has read an old login from a file goes on using it after somebody has edited that file. So once the task is
+/// past its start, in which an entry point may rewrite the file, only the search at its end can let go of such a login.
 package struct LoginWatch: Sendable {
     package private(set) var question: LoginSearch
     private var answer: LoginFindings?
     /// Whether the last look has missed a login that a file had.
     private var isInDoubt = false
     private var isAnswerOutdated = true
+    /// The old logins that this task's files had when they were last seen.
+    private var inUse: [FoundLogin] = []
     private var backoff = Backoff<Duration>(from: .seconds(1), upTo: .seconds(15))
 
     /// How long all files are searched. A task's successor waits for the search at its end, so that one is short.
     package static let budget = Duration.seconds(3)
     package static let budgetAtEnd = Duration.milliseconds(400)
 
-    package init(_ question: LoginSearch) { self.question = question }
+    /// How long a program may take to rewrite its settings at its start.
+    package static let startTime = Duration.seconds(60)
+
+    /// - Parameter inUse: for an adopted task, the old logins that an earlier agent has found.
+    package init(_ question: LoginSearch, inUse: [FoundLogin] = []) {
+        self.question = question
+        self.inUse = inUse
+    }
 
     package mutating func ask(_ new: LoginSearch) {
         guard exchange(&question, with: new) != new else { return }
@@ -42,21 +54,30 @@ package struct LoginWatch: Sendable {
     /// The files that each look reads.
     package var paths: [String] { Array(Set(expected.map(\.path)).sorted().prefix(LoginFindings.mostRemembered)) }
 
-    private var expected: [FoundLogin] {
-        question.remembered
-            + (answer?.found ?? []).filter { found in
-                question.logins.contains { $0.secretID == found.secretID && $0.version == found.version }
-            }
+    private var expected: [FoundLogin] { question.remembered + (answer?.found ?? []).filter(isSought) }
+
+    private func isSought(_ found: FoundLogin) -> Bool {
+        question.logins.contains { $0.secretID == found.secretID && $0.version == found.version }
     }
 
     /// Takes the result of a look that began while `asked` was the question.
     ///
+    /// - Parameters:
+    ///   - given: the versions that the task has now.
+    ///   - age: for how long its program has run.
     /// - Returns: the answer for the leader; `nil`: there is none yet.
-    package mutating func recordLook(_ found: LoginFindings?, for asked: LoginSearch) -> LoginFindings? {
-        guard let found, asked == question else { return nil }
+    package mutating func recordLook(
+        _ found: LoginFindings?, for asked: LoginSearch, given: [SourceVersion], age: Duration
+    )
+        -> LoginFindings?
+    {
+        guard var found, asked == question else { return nil }
+        let lasting = age < Self.startTime ? [] : inUse.filter { isSought($0) && !$0.isAmong(given) }
+        found.found = lasting + found.found.filter { new in !lasting.contains { $0.path == new.path } }
         let hasLostLogin = expected.contains { found.reread.contains($0.path) && !found.found.contains($0) }
         isInDoubt = hasLostLogin && !isInDoubt
         guard !isInDoubt else { return nil }
+        inUse = found.found.oldLogins(beside: given)
         answer = found.answering(asked)
         return answer
     }
@@ -70,5 +91,18 @@ extension LoginFindings {
         answer.searched = question.logins.map { SourceVersion(.secret($0.secretID), $0.version) }
         answer.isFinal = isFinal
         return answer
+    }
+}
+
+extension FoundLogin {
+    fileprivate func isAmong(_ versions: [SourceVersion]) -> Bool {
+        versions.contains { $0.secretID == secretID && $0.version == version }
+    }
+}
+
+extension [FoundLogin] {
+    /// The findings in files that lack the version which the task has been given.
+    package func oldLogins(beside given: [SourceVersion]) -> [FoundLogin] {
+        filter { found in !contains { $0.path == found.path && $0.secretID == found.secretID && $0.isAmong(given) } }
     }
 }

@@ -259,7 +259,7 @@ extension HookStatus {
             }
         } else if state == .retired {
             ending = nil
-            savedIn = []
+            // `savedIn` stays, so that the command which has ended the login can say who has lost it.
             sessionFrom = ""
         }
     }

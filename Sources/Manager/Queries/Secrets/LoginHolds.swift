@@ -135,15 +135,15 @@ extension LoginHolds {
             holder.reason =
                 "\(Workload(storedName: file.service)) has saved it in \(file.path.printable) on \(nodeName(file.nodeID))"
             holder.advice =
-                "make the program take its login from the secret at each start, or put the current login into that file and "
-                + "restart the program at once; the old one ends once the file no longer has it. To lock the program out instead: \(retire)"
+                "make the program take its login from the secret at each start; or put the current login into that file, "
+                + "then \(Workload(storedName: file.service).restartAdvice). To lock the program out instead: \(retire)"
             holder.isEvidence = true
             holder.outlivesTasks = true
         case .session(let address):
             holder.reason =
                 "a client at \(address.printable) used it after it was replaced; that may be a program "
                 + "that has kept it, or a thief"
-            holder.advice = "give that client the current login, if it is yours; then: \(retire)"
+            holder.advice = "if that client is yours, give it the current login and restart it; then: \(retire)"
             holder.isEvidence = true
             holder.outlivesTasks = true
         case .search(let task):

@@ -16,6 +16,7 @@ extension ProblemFinder {
     /// How long a node may take to search a task's files for a saved login.
     private static let searchMilliseconds: UInt64 = 60_000
     private static let rewriteMilliseconds: UInt64 = 3000
+    private static let namedHolders = 3
 
     /// The problems of all three kinds. A secret gets `credential-lost` only once, although two searches can find it.
     var credentialProblems: [Problem] {
@@ -80,7 +81,7 @@ extension ProblemFinder {
         guard secret.head.isEmpty, store.credentialNeeds.isAtRest(secret) else { return nil }
         let changed = lastChange(of: secret)
         let start = store.rollouts[secret.standing?.rolloutID ?? .none]?.meta?.created ?? changed
-        let found = store.loginHolds.holds(on: secret, observed: observed.tasks).first { number, hold in
+        let found = store.loginHolds.holds(on: secret, observed: observed.tasks).filter { number, hold in
             let due = max(changed, secret[version: number]?.hook?.retireAfter ?? .zero)
             return switch hold {
             case .noSuccessor: false
@@ -95,11 +96,16 @@ extension ProblemFinder {
             case .session: true
             }
         }
-        guard let (number, hold) = found else { return nil }
-        let holder = store.loginHolds.holder(hold, of: number, in: secret)
+        let holders = found.prefix(Self.namedHolders).map {
+            store.loginHolds.holder($0.hold, of: $0.version, in: secret)
+        }
+        guard let holder = holders.first else { return nil }
+        var others = holders.dropFirst().map { "; v\($0.version) stays, since \($0.reason)" }.joined()
+        if found.count > holders.count { others += "; and there are \(found.count - holders.count) more reasons" }
         return Problem(
             .credentialKept, ProblemObject(secret), since: changed,
-            "the old credential of \(secret.name)@\(number) stays valid, since \(holder.reason)", try: holder.advice)
+            "the old credential of \(secret.name)@\(holder.version) stays valid, since \(holder.reason)\(others)",
+            try: holder.advice)
     }
 
     /// Reports a signing key whose overlap is over, and that stays accepted for a task on a node that is down.

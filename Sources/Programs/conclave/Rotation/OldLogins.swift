@@ -36,16 +36,33 @@ struct OldLogins {
                 holder.outlivesTasks && holder.version != secret.completed
                     && secret[version: holder.version]?.hook?.retireAfter ?? .zero <= now.adding(milliseconds: 5000)
             }
-            guard let first = kept.first else { continue }
-            let message = "the old login \(secret.name)@\(first.version) stays valid"
-            guard first.isEvidence else {
-                session.printWarning("\(message), since \(first.reason); \(first.advice)")
-                continue
+            let evidence = kept.first(where: \.isEvidence)
+            for holder in kept.prefix(10) where holder != evidence {
+                let advice = holder.advice == evidence?.advice ? "" : "; \(holder.advice)"
+                session.printWarning("\(Self.staying(holder, of: secret)), since \(holder.reason)\(advice)")
             }
-            session.reportFailure(Failure(.unspecified, message, why: first.reason, try: first.advice))
+            warnOfEndedLogin(secret[version: step.from], of: secret)
+            guard let evidence else { continue }
+            session.reportFailure(
+                Failure(.unspecified, Self.staying(evidence, of: secret), why: evidence.reason, try: evidence.advice))
             code = Session.changesPending
         }
         return code
+    }
+
+    private static func staying(_ holder: LoginHolder, of secret: Secret) -> String {
+        "the old login \(secret.name)@\(holder.version) stays valid"
+    }
+
+    /// A login that a compromised node has held ends although a file has it.
+    private func warnOfEndedLogin(_ version: StoredVersion?, of secret: Secret) {
+        guard let version, version.isGivenUp else { return }
+        for file in (version.hook?.savedIn ?? []).filter({ !$0.path.isEmpty }).prefix(10) {
+            let service = Workload(storedName: file.service)
+            session.printWarning(
+                "\(secret.name)@\(version.number) has ended, and \(service) had saved it in \(file.path.printable); unless the "
+                    + "program rewrites that file, put the current login there, then \(service.restartAdvice)")
+        }
     }
 
     /// Lists who loses a login if these versions end now.

@@ -206,7 +206,8 @@ struct ValueReplacement {
             }
             guard !writers.isEmpty, !shown.loginHolders.contains(where: \.isEvidence) else { continue }
             session.printWarning(
-                "if \(Names.list(writers.map(\.name))) has saved the login of \(secret.name) in its data, put the new one there"
+                "the data of \(Names.list(writers.map(\.name))) may have a saved copy of \(secret.name); "
+                    + "conclave secret rotate --wait names such files"
             )
         }
     }

@@ -237,7 +237,7 @@ struct StackRemoval {
             {
                 session.printNote(
                     "Keeping \(object.key): its login stays valid, since \(holder.reason); "
-                        + "conclave secret rm --retire=false removes it")
+                        + "if that data is no longer needed, conclave secret rm --retire=false removes it")
                 return .zero
             }
             session.printNote("Removing \(object.key)")
