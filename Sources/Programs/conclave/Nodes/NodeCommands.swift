@@ -137,6 +137,7 @@ enum NodeCommands {
         var lost = DeclareLost()
         lost.nodes = session.parsed.arguments
         lost.acceptsEmpty = session.parsed.has("empty")
+        OldLogins(session: session).warnOfUnsearchedData(on: lost.nodes)
         _ = try session.askDaemon(.declareLost(lost))
         for name in lost.nodes { session.print(name) }
         return 0

@@ -73,6 +73,23 @@ struct OldLogins {
         }
     }
 
+    /// Lists the logins that only wait for these nodes to search their tasks' files, and so end once the nodes are lost.
+    func warnOfUnsearchedData(on references: [String]) {
+        let nodes = references.compactMap { try? NodeCommands.findNode($0, session).node?.id }
+        guard !nodes.isEmpty, case .secrets(let list)? = (try? session.askDaemon(.listSecrets(ListObjects())))?.result
+        else { return }
+        for secret in list.secrets.compactMap(\.secret) {
+            for version in secret.versions where version.isValidLogin && version.number != secret.completed {
+                let files = (version.hook?.savedIn ?? []).filter { $0.path.isEmpty && nodes.contains($0.nodeID) }
+                for service in Set(files.map(\.service)).sorted() {
+                    session.printWarning(
+                        "\(secret.name)@\(version.number) may now end, although \(Workload(storedName: service)) may have "
+                            + "saved it in its data; if you bring that data back, put the current login into it")
+                }
+            }
+        }
+    }
+
     /// Why a secret must stay when it is removed without `--retire`; `nil`: nobody has saved a login of it. Each task's files
     /// are searched as it ends, so this first waits for the last ones.
     func holderAgainstRemoval(of secret: Secret, until limit: ContinuousClock.Instant) throws(Failure) -> LoginHolder? {
