@@ -105,7 +105,17 @@ final class LoginJudge {
         cluster.world.plan(after: 100_000) { [weak self] in
             guard let self else { return }
             if let store = cluster.leadersStore { followRollouts(in: store) }
+            noteLoginsOfLeftTasks()
             planLooks()
+        }
+    }
+
+    /// The cluster may end the login of a task that it has given up, but need not: while that task runs on, its sessions are
+    /// real, and a login that was seen in a session stays until a person ends it.
+    private func noteLoginsOfLeftTasks() {
+        for client in applications.running where client.login.name != currentLogin {
+            let isLeft = abandonedTasks.contains(client.program.launch.task) || isReplacedInSilence(client)
+            if isLeft { mayStay.insert(client.login.name) }
         }
     }
 
