@@ -21,6 +21,23 @@ services:
 volumes: {data: {}}
 """
 
+SEEDED = """
+services:
+  app:
+    x-conclave-process: true
+    command: [sleep, 1d]
+    environment: [RELEASE]
+    secrets: [login, user]
+    deploy: {placement: {constraints: [node.hostname==m1]}}
+secrets:
+  admin: {environment: PW}
+  login:
+    driver: postgres
+    driver_opts: {host: 127.0.0.1, database: vault, role: vault, admin: warden}
+    x-seeds: {password: admin}
+  user: {x-from: {secret: login, field: username}}
+"""
+
 
 def seed(servers):
     """A mistyped seed is refused, the right one is taken, and --force stores any"""
@@ -37,9 +54,33 @@ def seed(servers):
     servers.must("printf changed-at-the-server | conclave secret update --wait keeper -")
     expect(not (seen := servers.failure("conclave secret check seeded")), "the driver logs in with a right one", seen)
 
+    code, output = servers.run("conclave secret rollback --wait keeper@1")
+    expect(code and "keeps its value" in output, "a rollback to the outdated seed is refused", (code, output))
+
     servers.must("printf not-yet-at-the-server | conclave secret update --wait --force keeper -")
     servers.sql("ALTER ROLE keeper PASSWORD 'not-yet-at-the-server'")
     expect(not (seen := servers.failure("conclave secret check seeded")), "--force has stored an untried one", seen)
+
+
+def deployed_seed(servers):
+    """A deploy without --wait fails for a mistyped seed, and stack rollback leaves the one that works"""
+    servers.create_database("vault")
+    servers.sql("CREATE ROLE warden SUPERUSER LOGIN PASSWORD 'first-password'")
+    servers.write("warden.yml", SEEDED)
+
+    def deploy(password, release):
+        return servers.run(f"PW={password} RELEASE={release} conclave stack deploy --monitor 1s -c warden.yml warden")
+
+    expect(not (seen := deploy("first-password", 1))[0], "the stack is deployed", seen)
+    code, output = deploy("mistyped", 1)
+    expect(code and "keeps its value" in output, "the deploy fails for a mistyped seed", (code, output))
+
+    servers.sql("ALTER ROLE warden PASSWORD 'second-password'")
+    expect(not (seen := deploy("second-password", 2))[0], "the deploy takes the right one", seen)
+    within(30, "the driver logs in with it", lambda: servers.failure("conclave secret check warden_login"))
+    output = servers.must("conclave stack rollback --detach warden 2>&1")
+    expect("since a driver logs in with that value" in output, "stack rollback leaves the seed", output)
+    expect(not (seen := servers.failure("conclave secret check warden_login")), "the driver still logs in", seen)
 
 
 def compromised(servers):

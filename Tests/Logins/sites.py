@@ -173,6 +173,21 @@ def php_container(servers):
     Site(servers, "wiki", "php", 8001, is_container=True, has_own_database=True).follow_story(idle_round=1)
 
 
+def lost_login(servers):
+    """A saved login that the server has lost is reported as lost, and the advice brings the page back"""
+    site = Site(servers, "lost", "php", 8007, is_container=False)
+    site.deploy()
+    site.expect_page("at the start")
+    first = site.current_user()
+    site.expect_rotation(*servers.rotate(site.secret))
+    servers.sql(f"DROP ROLE {first}")
+    servers.run(f"conclave secret check {site.secret}")
+    servers.await_problem("credential-lost", site.secret, site.settings)
+    site.expect_no_problem()
+    site.save_current_login(first)
+    within(45, "the problem ends", lambda: servers.problems("credential-lost", site.secret))
+
+
 def php_host(servers):
     """The same page as a host program, which has no task during the second rotation"""
     Site(servers, "board", "php", 8002, is_container=False).follow_story(idle_round=2)

@@ -1,3 +1,4 @@
+import Bytes
 import Meanings
 import Model
 import Queries
@@ -115,6 +116,32 @@ struct OrderTests {
         world.deploy(Self.stack(2, migration: .fails, isJob: isJob), configs: ["page": 2])
         world.pass(milliseconds: 3000)
         #expect(world.taskIDs.subtracting(before).map { world.store.task($0)?.serviceName } == ["shop_migrate"])
+    }
+
+    @Test(arguments: [false, true])
+    func `a rollback goes past the file to which the last of several failed deploys has returned`(isChangedByHand: Bool)
+        throws
+    {
+        var world = World.withStacks()
+        func deploy(_ release: UInt8, _ behaviour: World.Behaviour) -> RolloutID {
+            let worker = World.part("worker", behaviour, release: UInt64(release))
+            return world.deploy([World.part("app", configs: ["page"]), worker], configs: ["page": release]).rolloutID
+        }
+        var page: Config { world.store.config(named: "shop_page") ?? Config() }
+        _ = deploy(1, .runs)
+        world.pass(milliseconds: 6000)
+        _ = deploy(2, .sick)
+        world.pass(milliseconds: 8000)
+        let last = deploy(3, .sick)
+        world.run(.steerRollout(SteerRollout { ($0.id, $0.action) = (last, .abort) }))
+        world.pass(milliseconds: 1000)
+        let returned = world.store.currentVersion(of: page)
+        try #require(returned > 1 && page.newest?.number != returned)
+        let edit = UpdateConfigData { ($0.id, $0.data, $0.change) = (page.id, [4], VersionChange()) }
+        if isChangedByHand { world.run(.updateConfig(edit)) }
+        let present = world.store.currentVersion(of: page)
+        #expect(world.run(.undoDeploy(UndoDeploy { $0.stack = "shop" })).failure == nil)
+        #expect(world.store.currentVersion(of: page) == (isChangedByHand ? present : 1))
     }
 
     @Test func `a rollback takes a scheduled job back, and a migration that still waits never runs`() {

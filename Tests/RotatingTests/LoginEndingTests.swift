@@ -35,9 +35,10 @@ private struct Database {
         try pass(seconds: 3)
     }
 
-    mutating func rotate() throws {
+    mutating func rotate(overlap: UInt64 = 0) throws {
         runs = []
-        try leader.change { ($0.rotate, $0.rollout) = (true, RolloutSpec { $0.retiresUntold = true }) }
+        let spec = RolloutSpec { ($0.retiresUntold, $0.overlapMilliseconds) = (true, overlap) }
+        try leader.change { ($0.rotate, $0.rollout) = (true, spec) }
     }
 
     mutating func steer(_ action: RolloutAction) {
@@ -79,11 +80,14 @@ private struct Database {
 }
 
 struct LoginEndingTests {
-    @Test func `the server is asked before a rollout completes, and again before the old login ends`() throws {
+    @Test(arguments: [0, 3000] as [UInt64])
+    func `the server is asked before a rollout completes, and again if the old login ends later`(overlap: UInt64) throws
+    {
         var database = try Database()
-        try database.rotate()
-        try database.pass(seconds: 10)
-        #expect(database.runs == ["obtain 2", "prepare 2", "trial 2", "trial 2", "sessions 1", "retire 1"])
+        try database.rotate(overlap: overlap)
+        try database.pass(seconds: 15)
+        let trials = overlap == 0 ? ["trial 2"] : ["trial 2", "trial 2"]
+        #expect(database.runs == ["obtain 2", "prepare 2"] + trials + ["sessions 1", "retire 1"])
         #expect(database.states == [.retired, .prepared])
     }
 

@@ -5,8 +5,8 @@ import Wire
 
 /// Decides when a node looks for saved logins in the files of one running task, and which look is its answer.
 ///
-/// The leader asks once after each rollout. While a file has a login, that file is read again and again, since the login must
-/// end when its owner has edited the file. A program that is just rewriting a file has emptied it for a moment. So a login
+/// The leader asks once after each rollout. While a file has a login, that file is read again and again, since the
+/// program's entry point may yet rewrite it. A program that is just rewriting a file has emptied it for a moment. So a login
 /// counts as gone from a file only if a second look, at all files, agrees.
 ///
 /// A program that has read an old login from a file goes on using it after somebody has edited that file. So once the task is

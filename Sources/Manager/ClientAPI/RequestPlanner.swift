@@ -229,15 +229,15 @@ extension RequestPlanner {
         }
         try Self.checkChange(change, hasContent: hasValue, hasSpec: command.spec != nil)
         if change.checks || change.retiresOld || change.retire { try checkServerRuns(of: secret, for: change) }
-        guard hasValue else { return Planned(command: .updateSecret(command), secret: secret.id) }
-        if triesSeed(secret, for: change) {
+        if hasValue || change.rollback, triesSeed(secret, for: change) {
             command.change?.rollout = change.rollout ?? RolloutSpec()
             command.change?.rollout?.triesSeeds = true
         }
+        guard hasValue else { return Planned(command: .updateSecret(command), secret: secret.id) }
         return try planValue(replace.value, change, of: secret.id, for: .updateSecret(command))
     }
 
-    /// Whether a new value must first work at the servers where drivers log in with the present one. A typing error would
+    /// Whether another value must first work at the servers where drivers log in with the present one. A typing error would
     /// otherwise stop their rotations, and restart the database with it.
     private func triesSeed(_ secret: Secret, for change: VersionChange) -> Bool {
         guard secret.workingSeedVersion != 0, !change.force else { return false }

@@ -70,6 +70,8 @@ package struct CheckOutput {
             }
             return
         }
+        // An empty list leaves no file.
+        if !listed.isEmpty || code == .gone { check.lostVersions = Self.oldLogins(of: secret, missingFrom: listed) }
         listed.subtract(secret.versions.filter(\.isUnretired).compactMap(\.obtained?.handle))
         for store in stores where !listed.isEmpty { listed.subtract(store.rotationQueries.knownHandles) }
         // A user name that serves as a handle is not secret, and must stay visible: unknown logins have the same
@@ -80,6 +82,15 @@ package struct CheckOutput {
         }
         check.strangers = Self.shown(listed, hiding: hidden)
         check.otherLogins = Self.shown(others, hiding: hidden)
+    }
+
+    /// A driver lists only the logins that its present settings would make. Redis's driver restores old passwords by itself.
+    private static func oldLogins(of secret: Secret, missingFrom listed: Set<String>) -> [UInt64] {
+        guard let driver = secret[version: secret.completed]?.obtained?.driver, !secret.driverTraits.keepsUserName
+        else { return [] }
+        return secret.oldCredentials.filter {
+            $0.isValidLogin && $0.obtained?.driver == driver && !listed.contains($0.obtained?.handle ?? "")
+        }.map(\.number)
     }
 
     private static func lines(of file: SecretBox?) -> Set<String> {

@@ -26,6 +26,8 @@ struct CheckSchedule {
     /// How often the token issuer's URL is read, and how often while a new key waits to be seen there.
     private static let issuerInterval = Duration.seconds(60)
     private static let waitingKeyInterval = Duration.seconds(5)
+    /// A secret has one run at a time, and a user may be waiting for the end of the login that a tried one has replaced.
+    private static let pauseAfterTry = Duration.seconds(3)
     private static let maxRefusals: UInt32 = 2
 
     private var entries: [SecretID: Entry] = [:]
@@ -75,7 +77,8 @@ struct CheckSchedule {
         if asked != .zero, asked != known?.asked {
             plan(id, at: .zero)
         } else if known?.version != secret.completed {
-            plan(id, at: refusals(of: secret) == 0 ? now : nil)
+            let isJustTried = known != nil && secret[version: secret.completed]?.hook?.ownTry != nil
+            plan(id, at: refusals(of: secret) == 0 ? now + (isJustTried ? Self.pauseAfterTry : .zero) : nil)
         }
     }
 

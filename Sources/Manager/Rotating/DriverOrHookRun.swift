@@ -30,7 +30,7 @@ package struct DriverOrHookRun: Sendable {
     /// The hook or driver, and its options.
     package let program: Driver
     package let seeds: [SourceVersion]
-    private let seedNames: StringMap
+    let seedNames: StringMap
     /// The try for which a rollout waits, if this run answers one.
     package let loginTry: LoginTry?
     /// Whether that rollout is to be reversed, so that tasks have a bad version meanwhile.
@@ -40,21 +40,21 @@ package struct DriverOrHookRun: Sendable {
     /// The services that the program connects to.
     package private(set) var servers: [ServerState] = []
     /// Whether one of the servers is given this secret itself, as Redis is given the password that it is to accept.
-    private var isServersOwn = false
+    private(set) var isServersOwn = false
     /// The version from before the secret had a driver, which such a server must still accept; 0: no client can still
     /// have one.
-    private var inheritedVersion: UInt64 = 0
+    private(set) var inheritedVersion: UInt64 = 0
     /// For a certificate's run: the authority as it stands.
-    private var authority: Secret?
+    private(set) var authority: Secret?
     /// For the run that signs a service's token.
-    private var serviceToken: TokenOrder?
+    private(set) var serviceToken: TokenOrder?
     /// The token that the program logs in with, which the leader has signed first.
     package private(set) var loginToken: TokenOrder?
     /// Why that token could not be signed.
     package var tokenFault: Fault?
-    private let cluster: ClusterID
+    let cluster: ClusterID
     /// For the authority's run: the names of the certificates that it would have to sign.
-    private var namesInUse: [String] = []
+    private(set) var namesInUse: [String] = []
     /// Why the program must not run.
     private let hold: String?
     /// The only subnets of the cluster that the program may connect to, beside its servers; `nil`: all.
@@ -183,21 +183,6 @@ package struct DriverOrHookRun: Sendable {
         servers.contains { store.service(boundAs: $0.bound)?.isStopped == true }
     }
 
-    /// The versions whose values the server should accept now. A version that was made for another host is left out, so
-    /// that its value is never sent to this one.
-    private var validVersions: [StoredVersion] {
-        // Servers that log in to each other with the retiring password need one that stays.
-        let mayHandOver = call.program == .retire && secret.driverTraits.keepsUserName
-        guard call.program == .check || call.program == .trial || mayHandOver || isServersOwn else { return [] }
-        return secret.versions.filter { version in
-            let isGivenToServer = isServersOwn && [secret.completed, inheritedVersion].contains(version.number)
-            let isPreparedAtServer =
-                version.credential == .prepared && version.obtained?.prepares != false
-                && (version.obtained?.driver ?? program).options.hostText == program.options.hostText
-            return isGivenToServer || isPreparedAtServer
-        }
-    }
-
     /// Whether the program gets the version's value. The issuer's check talks to a web server, and needs no key.
     package var getsValue: Bool { !secret.traits.isPublished }
 
@@ -238,74 +223,6 @@ package struct DriverOrHookRun: Sendable {
         }
         return call.since
             == (call.program == .obtain ? secret.rotation?.turn : secret[version: call.version]?.hook?.since)
-    }
-
-    /// The values that the program finds as files: its seeds, the other values of the secret's set (except for
-    /// `obtain`), and the values that its server should accept.
-    package func files(in store: ReplicatedStore) -> [File] {
-        let seeds = zip(seedNames.pairs, seeds).map { ("secrets/\($0.key)", $1) }
-        let values = zip(fields, store.members(of: secret)).map {
-            ("values/\($0)", SourceVersion($1.source, call.version))
-        }
-        let valid = validVersions.map { ("valid/\($0.number)", SourceVersion(secret.source, $0.number)) }
-        let issuer = authority.map {
-            [("valid/\(CertificateContract.issuerFile)", SourceVersion($0.source, $0.authority?.issuer ?? 0))]
-        }
-        return (seeds + values + valid + (issuer ?? [])).compactMap { path, wanted in
-            store.secret(wanted.secretID)?[version: wanted.version].map {
-                File(path: path, secret: wanted.secretID, version: $0)
-            }
-        } + [serviceToken?.key].compactMap(\.self)
-    }
-
-    /// The program's variables, as `NAME=value`.
-    ///
-    /// - Parameter handle: the handle of a credential that belongs to no version, if the run is to retire one.
-    package func environment(handle: String? = nil) -> [String] {
-        let version = secret[version: call.program == .obtain ? secret.completed : call.version]
-        let options = program.options.pairs
-        let fixed: [String] = [
-            "CONCLAVE_SECRET=\(secret.name)", "CONCLAVE_SECRET_ID=\(secret.id)", "CONCLAVE_VERSION=\(call.version)",
-            "CONCLAVE_IDEMPOTENCY_KEY=\(call.idempotencyKey)",
-            "CONCLAVE_HANDLE=\(handle ?? version?.obtained?.handle ?? "")",
-            "CONCLAVE_SCHEDULE=\(secret.rotationSpec.schedule)", "CONCLAVE_FIELDS=\(fields.joined(separator: " "))",
-            "CONCLAVE_OPTIONS=\(options.map(\.key).joined(separator: " "))",
-            "CONCLAVE_FAILURES=\(secret.rotation?.failures ?? 0)",
-        ]
-        let services = servers.map { "\($0.bound.host)=\($0.tasks.map(\.address).joined(separator: ","))" }
-        let handles = validVersions.map { "\($0.number) \($0.obtained?.handle ?? "")" }
-        let lists = [
-            "CONCLAVE_SERVICES=\(services.joined(separator: " "))",
-            "CONCLAVE_HANDLES=\(handles.joined(separator: "\n"))",
-        ]
-        let namesVariable =
-            namesInUse.isEmpty ? [] : ["\(CertificateContract.namesInUse)=\(namesInUse.joined(separator: " "))"]
-        let certified = authority.map {
-            [
-                "\(CertificateContract.bundle)=\($0.bundle)",
-                "\(CertificateContract.identity)=\(secret.identity(in: cluster))",
-            ]
-        }
-        var rare = namesVariable + (certified ?? []) + (serviceToken?.environment ?? [])
-        if let registry = secret.spec?.labels[SecretSpec.registryLabel] {
-            rare.append("\(StoreContract.registry)=\(registry.printable)")
-        }
-        if !optionalMembers.isEmpty {
-            rare.append("\(StoreContract.optionalFields)=\(optionalMembers.map(\.field).joined(separator: " "))")
-        }
-        if loginTry?.remakes == true { rare.append("\(LoginContract.remakes)=yes") }
-        if call.program == .check, isAsked, secret.driverTraits.rotatesLogins {
-            rare.append("\(LoginContract.listsOthers)=yes")
-        }
-        if readsStore || secret.driverTraits.rotatesLogins,
-            !secret.versions.contains(where: { $0.obtained?.driver?.name == program.name })
-        {
-            rare.append("\(StoreContract.isNew)=yes")
-        }
-        if closedHosts != nil { rare.append("\(StoreContract.avoidsHosts)=yes") }
-        if avoidsLoopback { rare.append("\(StoreContract.avoidsLoopback)=yes") }
-        return fixed + lists + rare
-            + options.map { "\(RotationSpec.variable(ofOption: $0.key))=\($0.value)" }
     }
 
     /// The command that answers the due call; the caller adds the outcome.

@@ -8,17 +8,20 @@ import Store
 ///                              └──────────────▶ reprieve ◀────┘
 ///
 /// The answers are only in the leader's memory, and only for a moment. So after a failure, a wait or an election, the server
-/// is asked again: it may have been restored meanwhile.
+/// is asked again: it may have been restored meanwhile. The trial that has just let a rollout complete is not repeated.
 struct LoginEndings {
     /// The last step that has passed.
     private struct Progress {
-        let retire: HookCall
+        /// `nil`: a rollout has asked for the trial.
+        let retire: HookCall?
         let step: HookCall.Program
         let successor: UInt64
-        let end: Moment
+        /// Until when the answer counts.
+        let expiry: Moment
     }
 
     private static let longestGap = Duration.seconds(10)
+    private static let longestGapAfterRollout = Duration.seconds(1)
 
     private var progress: [SecretID: Progress] = [:]
 
@@ -28,7 +31,7 @@ struct LoginEndings {
             let ending = secret[version: call.version]?.hook?.ending
         else { return call }
         let passed = progress[call.secret].flatMap {
-            $0.retire == call && $0.successor == secret.completed && now < $0.end + Self.longestGap ? $0.step : nil
+            $0.retire ?? call == call && $0.successor == secret.completed && now < $0.expiry ? $0.step : nil
         }
         // A secret that is being removed has no successor, and another driver's can't be tried.
         if passed == nil, secret[version: secret.completed]?.isValidLogin == true {
@@ -43,9 +46,15 @@ struct LoginEndings {
     /// - Returns: whether the run has cleared the way for the next step, which may follow at once.
     mutating func noteEnd(of run: DriverOrHookRun, _ ending: DriverAndHookPacer.Ending, at now: Moment) -> Bool {
         progress[run.call.secret] = nil
-        guard run.dueCall != run.call, ending == .succeeded else { return false }
+        guard ending == .succeeded else { return false }
+        if let asked = run.loginTry, asked.seed == nil {
+            progress[run.call.secret] = Progress(
+                retire: nil, step: .trial, successor: run.call.version, expiry: now + Self.longestGapAfterRollout)
+        }
+        guard run.dueCall != run.call else { return false }
         progress[run.call.secret] = Progress(
-            retire: run.dueCall, step: run.call.program, successor: run.secret.completed, end: now)
+            retire: run.dueCall, step: run.call.program, successor: run.secret.completed,
+            expiry: now + Self.longestGap)
         return true
     }
 }

@@ -67,7 +67,7 @@ final class MountReader {
     /// The names of the regular files and of the folders in an open folder, of at most `limit` entries.
     static func entries(of folder: Int32, limit: Int) -> (files: [String], folders: [String]) {
         var found: (files: [String], folders: [String]) = ([], [])
-        let copy = dup(folder)
+        let copy = fcntl(folder, F_DUPFD_CLOEXEC, 0)
         guard let stream = unsafe fdopendir(copy) else {
             close(copy)
             return found

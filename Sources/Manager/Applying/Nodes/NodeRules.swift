@@ -148,6 +148,7 @@ enum NodeRules {
             task.status = status
             if task.desired < .shutdown { task.desired = .shutdown }
             tx.put(task)
+            SavedLoginRules.noticeEnd(of: task, nil, &tx)
         }
         if var cluster = tx.store.cluster, cluster.issuingKeys.contains(where: { $0.nodeID == node.id }) {
             cluster.issuingKeys.removeAll { $0.nodeID == node.id }

@@ -38,7 +38,10 @@ extension RotationRules {
             check.refusals = old.refusals
             check.strangers = old.strangers
             check.listedKeys = old.listedKeys
-            if !tx.earlier.endsLoginsUnasked { check.asksNoPassword = old.asksNoPassword }
+            if !tx.earlier.endsLoginsUnasked {
+                check.asksNoPassword = old.asksNoPassword
+                check.lostVersions = old.lostVersions
+            }
         }
         check.asked = old.asked == result.since ? .zero : old.asked
         check.fault = check.fault?.bounded
@@ -48,7 +51,8 @@ extension RotationRules {
         {
             secret.rotation?.storeRemark(nil, earlier: tx.earlier)
         }
-        let tellsOfServer = !tx.earlier.endsLoginsUnasked && (!check.otherLogins.isEmpty || check.asksNoPassword)
+        let tellsOfLogins = !check.otherLogins.isEmpty || !check.lostVersions.isEmpty || check.asksNoPassword
+        let tellsOfServer = !tx.earlier.endsLoginsUnasked && tellsOfLogins
         let hasRemark = !check.strangers.isEmpty || !check.warning.isEmpty || tellsOfServer
         let isQuiet = check.outcome == .unspecified && !hasRemark && check.asked == .zero
         secret.lastCheck = isQuiet && !secret.traits.isPublished ? nil : check

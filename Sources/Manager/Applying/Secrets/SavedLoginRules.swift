@@ -44,9 +44,8 @@ enum SavedLoginRules {
         for var secret in tx.store.secretsWithPrograms where secret.versions.contains(where: \.isValidLogin) {
             for service in tx.store.services.values(of: tx.store.serviceIDs(using: secret.source)) {
                 let tasks = tx.store.tasks(of: service.id)
-                let writesData = RotatingLogins.hasWritableMount(service.spec?.task) || !service.keptVolumes.isEmpty
                 let hasRun = service.kind == .service || service.kind == .job && !tasks.isEmpty
-                guard writesData, hasRun, !tasks.contains(where: { $0.isAlive && $0.nodeID != .none }),
+                guard service.writesData, hasRun, !tasks.contains(where: { $0.isAlive && $0.nodeID != .none }),
                     !tx.store.rotationState.isServed(secret.source, by: service.name)
                 else { continue }
                 var position = SavedLogin()
@@ -61,6 +60,7 @@ enum SavedLoginRules {
 }
 
 extension TaskStatus {
-    /// Whether the task has ended before its program began. Nobody knows that of an orphan.
+    /// Whether the task has ended before its program began. Nobody knows that of an orphan. Apply can't use
+    /// the planner's finer test, which reads the texts of faults.
     fileprivate var hasNeverRun: Bool { state != .orphaned && exitCode == nil && started == .zero }
 }

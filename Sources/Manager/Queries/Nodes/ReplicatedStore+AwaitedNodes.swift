@@ -32,8 +32,7 @@ extension ReplicatedStore {
         let name = node.value.name
         let remedy: String
         if node.value.isOutdated {
-            let writesToMount = task.spec?.program?.mounts.contains { $0.type != .tmpfs && !$0.readOnly } == true
-            guard writesToMount || service.mayHaveKeptVolumes else { return nil }
+            guard !task.spec.writableMounts.isEmpty || service.mayHaveKeptVolumes else { return nil }
             remedy = "whose release is too old for the managers; upgrade conclaved there"
         } else {
             let places = service.waitsForData ? dataPlaces.data(of: task, service).ownPlaces : []

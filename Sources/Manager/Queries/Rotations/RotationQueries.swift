@@ -141,7 +141,8 @@ package struct RotationQueries {
     package func differsFromStored(_ result: CredentialCheck, of secret: Secret) -> Bool {
         let old = secret.lastCheck ?? CredentialCheck()
         let hasNewsOfPasswords = result.outcome == .unspecified && old.asksNoPassword != result.asksNoPassword
-        if old.asked != .zero || result.renews || hasNewsOfPasswords
+        let hasNewsOfLosses = ![.away, .failed].contains(result.outcome) && old.lostVersions != result.lostVersions
+        if old.asked != .zero || result.renews || hasNewsOfPasswords || hasNewsOfLosses
             || secret.rotation?.hasRestoredRemark == true
         {
             return true

@@ -75,8 +75,8 @@ extension ProblemFinder {
                 + (reader == nil ? "" : "; or, to retire it anyway: conclave secret retire \(object.name)"))
     }
 
-    /// Reports an old credential that stays valid for a file, a session or a silent node. `login-refused` tells of a successor
-    /// that does not work.
+    /// Reports an old credential that is kept for a file, a session or a silent node, and whether its server still has it.
+    /// `login-refused` tells of a successor that does not work.
     private func heldCredential(of secret: Secret) -> Problem? {
         guard secret.head.isEmpty, store.credentialNeeds.isAtRest(secret) else { return nil }
         let changed = lastChange(of: secret)
@@ -95,6 +95,13 @@ extension ProblemFinder {
             case .silentTask: due <= time
             case .session: true
             }
+        }
+        if let (number, hold) = found.first(where: { secret.lastCheck?.lostVersions.contains($0.version) == true }) {
+            let holder = store.loginHolds.holder(hold, of: number, in: secret)
+            return Problem(
+                .credentialLost, ProblemObject(secret), since: changed,
+                "the server no longer has the old login \(secret.name)@\(number), and \(holder.reason)",
+                try: holder.advice)
         }
         let holders = found.prefix(Self.namedHolders).map {
             store.loginHolds.holder($0.hold, of: $0.version, in: secret)

@@ -25,12 +25,8 @@ package struct RotatingLogins {
     /// Whether a task can write files that outlive it.
     package func writesData(_ task: StoredTask) -> Bool {
         guard task.kind != .grant else { return false }
-        return Self.hasWritableMount(task.spec)
+        return !task.spec.writableMounts.isEmpty
             || store.services.read(task.serviceID) { !$0.keptVolumes.isEmpty } == true
-    }
-
-    package static func hasWritableMount(_ spec: TaskSpec?) -> Bool {
-        spec?.program?.mounts.contains { $0.type != .tmpfs && !$0.readOnly } == true
     }
 
     /// The logins that a rollout gives its tasks; or, with `back`, those that it takes from them.
@@ -130,8 +126,7 @@ extension RotatingLogins {
 
     /// Whether all of a service's tasks on one node see the same file at a path; or, for an empty path, at every path.
     private func sharesWithOtherSlots(_ path: String, _ task: StoredTask) -> Bool {
-        let mounts = (task.spec?.program?.mounts ?? []).filter { $0.type != .tmpfs && !$0.readOnly }
-        let hasOwnSource = mounts.contains { $0.source.isEmpty || $0.source.contains("{{") }
+        let hasOwnSource = task.spec.writableMounts.contains { $0.source.isEmpty || $0.source.contains("{{") }
         let kept = store.services.read(task.serviceID) { $0.keptVolumes.map(\.target) } ?? []
         return !hasOwnSource && !kept.contains { path.isEmpty || path.hasPrefix($0) }
     }

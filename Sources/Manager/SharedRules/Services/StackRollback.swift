@@ -78,8 +78,12 @@ package struct StackRollback {
                 "it is a data key"
             } else if (object as? Secret)?.isObtained == true || object.hasCredential(current) {
                 "its credential is made by a driver or a hook"
-            } else if current != step.to {
+            } else if Self.hasChanged(object, after: step, store) {
                 "it was changed after the deploy"
+            } else if current == object.completed, let seed = object as? Secret,
+                !store.rotatingLogins.secrets(administeredWith: seed).isEmpty
+            {
+                "a driver logs in with that value"
             } else if let old = object[version: step.from] {
                 old.exposed ? "version \(step.from) is exposed" : nil
             } else {
@@ -87,5 +91,14 @@ package struct StackRollback {
             }
         guard let why else { return files.append(step) }
         kept.append("\(step.source.kind) \(object.name) stays at version \(current), since \(why)")
+    }
+
+    /// After several failed deploys, the last one's rollout may have returned to the version of the one before. Nobody has
+    /// chosen that version.
+    private static func hasChanged(_ object: some Versioned, after step: RolloutStep, _ store: ReplicatedStore) -> Bool
+    {
+        guard store.currentVersion(of: object) != step.to else { return false }
+        let last = store.rollouts[object.standing?.rolloutID ?? .none]
+        return store.earlier.mistakesReturnForChange || last?.steps[step.source]?.to != step.to
     }
 }

@@ -1,7 +1,7 @@
 /// Statements for PostgreSQL, through psql.
 struct PostgresClient {
     private let program: ClientProgram
-    private let access: DatabaseAccess
+    private var access: DatabaseAccess
     private let database: String
 
     /// The name by which the driver knows its own sessions.
@@ -18,6 +18,14 @@ struct PostgresClient {
         program = try ClientProgram(of: "postgres")
         self.access = access
         self.database = database
+    }
+
+    /// The same client for another server. Finding the program again would cost a process.
+    func client(for server: DatabaseAccess) throws(Failure) -> PostgresClient {
+        try server.checkHostIsAllowed()
+        var other = self
+        other.access = server
+        return other
     }
 
     static func identifier(_ name: String) -> String { name.enclosed(in: "\"") }

@@ -197,7 +197,7 @@ struct PostgresRotator: UserRotator {
     }
 
     func tryLogin(_ login: Login, at server: DatabaseAccess) throws(Failure) {
-        do { try PostgresClient(server, database: run["database"]).tryLogin(login) } catch {
+        do { try client.client(for: server).tryLogin(login) } catch {
             // The server counts a role's connections only after it has accepted the password.
             guard !error.why.contains("too many connections for role") else { return }
             guard error.exit != .away else { throw error }

@@ -54,7 +54,7 @@ extension UserRotator {
         }
         try run.report(.handles, logins.joined(separator: "\n"))
         try run.reportOtherLogins(listOtherLogins)
-        if asksNoPassword { try run.report(.open, "yes") }
+        if !run.onlyTries, asksNoPassword { try run.report(.open, "yes") }
         do throws(Failure) {
             guard logins.contains(login.name) else {
                 throw Failure("\(product) no longer has its user, or does not let it log in", exit: .gone)
@@ -63,7 +63,9 @@ extension UserRotator {
         } catch let refusal where refusal.exit != .away && (run.isOn("remake") || run.mustRemake) {
             do { try remake(login) } catch { throw run.mustRemake ? refusal.despiteRemaking(error) : error }
             try tryCurrentLogin(login)
+            try run.report(.handles, listLogins(with: login.name).joined(separator: "\n"))
         }
+        guard !run.onlyTries else { return }
         do throws(Failure) {
             for name in try run.validVersions().map(\.handle) where logins.contains(name) {
                 try refreshLogin(named: name)

@@ -19,6 +19,8 @@ struct DriverRun {
     let isNew = !variable(StoreContract.isNew).isEmpty
     /// Whether `check` is to make a lost login again, whatever the setting `remake` says: a rollback needs that login.
     let mustRemake = variable(LoginContract.remakes) == "yes"
+    /// Whether `check` is to do no more than try the login.
+    let onlyTries = variable(LoginContract.onlyTries) == "yes"
     /// The fields that are requested in addition to the main value.
     let fields = variable("CONCLAVE_FIELDS").split(separator: " ").map(String.init)
     /// Those of `fields` that the source may lack.

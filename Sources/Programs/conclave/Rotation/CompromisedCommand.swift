@@ -54,7 +54,7 @@ enum CompromisedCommand {
         } else {
             replacement.showActions()
         }
-        if !isDry { OldLogins(session: session).listOtherLogins(atServersOf: exposed.secrets) }
+        if !isDry { CredentialCommands.listOtherLogins(atServersOf: exposed.secrets, session) }
         let left = replacement.left + replacement.warnOfPins(to: exposed.secrets)
         adviseNextCommands(for: node, then: replacement.nextCommand, session)
         return code != 0 ? code : left > 0 || isDry && !exposed.secrets.isEmpty ? Session.changesPending : 0

@@ -51,7 +51,9 @@ struct OldLogins {
     }
 
     private static func staying(_ holder: LoginHolder, of secret: Secret) -> String {
-        "the old login \(secret.name)@\(holder.version) stays valid"
+        let isLost = secret.lastCheck?.lostVersions.contains(holder.version) == true
+        return "the old login \(secret.name)@\(holder.version) "
+            + (isLost ? "is gone from its server, but may be needed" : "stays valid")
     }
 
     /// A login that a compromised node has held ends although a file has it.
@@ -86,61 +88,6 @@ struct OldLogins {
                         "\(secret.name)@\(version.number) may now end, although \(Workload(storedName: service)) may have "
                             + "saved it in its data; if you bring that data back, put the current login into it")
                 }
-            }
-        }
-    }
-
-    /// Why a secret must stay when it is removed without `--retire`; `nil`: nobody has saved a login of it. Each task's files
-    /// are searched as it ends, so this first waits for the last ones.
-    func holderAgainstRemoval(of secret: Secret, until limit: ContinuousClock.Instant) throws(Failure) -> LoginHolder? {
-        guard secret.versions.contains(where: \.isValidLogin), !session.parsed.isGiven("retire") else { return nil }
-        var shown = ShownSecret()
-        var hasService: Bool?
-        let missing = try session.poll(for: max(.zero, limit - .now), firstPause: .milliseconds(10)) {
-            (_) throws(Failure) in
-            shown = try SecretCommands.findSecret(secret.id.description, session)
-            guard !shown.services.isEmpty else { return nil }
-            if hasService == nil {
-                hasService = session.hasService(of: shown.services)
-                if hasService == false {
-                    session.printNote("Waiting for the tasks of \(shown.services.joined(separator: ", ")) to end")
-                }
-            }
-            return hasService == true ? nil : ""
-        }
-        guard missing == nil else {
-            throw Failure(
-                .conflict,
-                "secret \(secret.name) is still in use by the tasks of \(shown.services.joined(separator: ", "))",
-                try: "this command again, once they have ended"
-            ).because(.inUse)
-        }
-        return hasService == true ? nil : shown.loginHolders.first(where: \.outlivesTasks)
-    }
-
-    // MARK: - After a theft
-
-    /// Lists the accounts that no driver has made at the servers of these secrets. Somebody who had a login with the rights
-    /// for it may have made one, and no rotation would end that.
-    func listOtherLogins(atServersOf secrets: [ShownSecret]) {
-        var listed: Set<[String]> = []
-        for secret in secrets.compactMap(\.secret) where secret[version: secret.completed]?.isValidLogin == true {
-            let server = "the server of \(secret.name)"
-            do throws(Failure) {
-                let check = try CredentialCommands.checkNow(secret.name, within: .seconds(10), session).lastCheck
-                if let check, [.away, .failed, .seedRefused].contains(check.outcome) {
-                    throw Failure(.unavailable, check.outcome.word)
-                }
-                let names = check?.otherLogins ?? []
-                guard !names.isEmpty, listed.insert([secret.programOptions["host"] ?? ""] + names).inserted else {
-                    continue
-                }
-                session.printWarning(
-                    "\(server) also has logins that no driver has made: \(names.joined(separator: ", ").printable); "
-                        + "remove any that you don't know")
-            } catch {
-                session.printWarning(
-                    "\(server) has not listed its logins: \(error.message); look there for unknown ones")
             }
         }
     }

@@ -70,6 +70,9 @@ struct RolloutWatch {
         case .completed:
             let replacesLogin = warnOfOldReaders(of: last, session)
             return replacesLogin && awaitsVerdicts ? OldLogins(session: session).awaitVerdicts(after: last) : 0
+        case .rolledBack where last.hasRefusedSeed:
+            session.reportFailure(last.seedFailure)
+            return Convergence.rolledBack
         case .rolledBack where isAsked:
             guard last.hasFailedBack else { return 0 }
             let why = "a task has not switched to the earlier version"
@@ -79,9 +82,6 @@ struct RolloutWatch {
             let advice = "repair the hook, then: conclave secret update \(last.name)"
             session.reportFailure(
                 Failure(.unspecified, "\(last.name) is stored, but has no credential", why: last.message, try: advice))
-            return Convergence.rolledBack
-        case .rolledBack where last.hasRefusedSeed:
-            session.reportFailure(last.seedFailure)
             return Convergence.rolledBack
         case .rolledBack:
             session.reportFailure(

@@ -200,8 +200,7 @@ struct ValueReplacement {
             let shown = try SecretCommands.findSecret(secret.id.description, session)
             OldLogins(session: session).warnOfLockouts(from: shown) { _ in true }
             let writers = users.filter { service in
-                let keepsFiles = RotatingLogins.hasWritableMount(service.spec?.task) || !service.keptVolumes.isEmpty
-                return keepsFiles && (service.spec?.task).secretIDs.contains(secret.id)
+                service.writesData && (service.spec?.task).secretIDs.contains(secret.id)
                     && !secret.boundServices.contains { $0.service == service.name }
             }
             guard !writers.isEmpty, !shown.loginHolders.contains(where: \.isEvidence) else { continue }

@@ -51,8 +51,7 @@ enum SecretRemoval {
             }
             // The cluster will refuse this removal, so the credentials must stay valid.
             let isProtected = !deletion.force && ([secret] + set).contains(where: \.traits.keepsValue)
-            if !isProtected, let holder = try OldLogins(session: session).holderAgainstRemoval(of: secret, until: limit)
-            {
+            if !isProtected, let holder = try holderAgainstRemoval(of: secret, until: limit, session) {
                 throw Failure(
                     .conflict, "secret \(secret.name) stays, and its login stays valid", why: holder.reason,
                     try:
@@ -82,6 +81,25 @@ enum SecretRemoval {
                     "the credential of \(reference) is still valid: its \(program) did not retire it")
             }
         }
+    }
+
+    /// Why a secret must stay when it is removed without `--retire`; `nil`: nobody has saved a login of it. Each task's files
+    /// are searched as it ends, so this first waits for the last ones.
+    static func holderAgainstRemoval(of secret: Secret, until limit: ContinuousClock.Instant, _ session: Session)
+        throws(Failure) -> LoginHolder?
+    {
+        guard secret.versions.contains(where: \.isValidLogin), !session.parsed.isGiven("retire") else { return nil }
+        let reference = secret.id.description
+        let users = try session.awaitLastTasks(before: .deleteSecret(.unused(reference)), until: limit)
+        guard !users.isEmpty else {
+            return try SecretCommands.findSecret(reference, session).loginHolders.first(where: \.outlivesTasks)
+        }
+        // The cluster refuses the removal with its own words.
+        guard !session.hasService(of: users) else { return nil }
+        throw Failure(
+            .conflict, "secret \(secret.name) is still in use by the tasks of \(users.joined(separator: ", "))",
+            try: "this command again, once they have ended"
+        ).because(.inUse)
     }
 
     /// Removes a secret whose set-up has failed, even if a half-made credential can't be retired.

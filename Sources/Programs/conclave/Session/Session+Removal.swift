@@ -17,16 +17,25 @@ extension Session {
         do throws(Failure) {
             return try askDaemon(operation).index
         } catch {
-            guard error.code == .conflict else { throw error }
-            var isAnnounced = false
-            // Polls with reads: each refused removal would add an entry to the log.
-            while ContinuousClock.now < limit, case let users = try servicesUsing(operation), !users.isEmpty {
-                if hasService(of: users) { throw error }
-                if !isAnnounced { printNote("Waiting for the tasks of \(users.joined(separator: ", ")) to end") }
-                isAnnounced = true
-                usleep(100_000)
+            guard error.code == .conflict, try !hasService(of: awaitLastTasks(before: operation, until: limit)) else {
+                throw error
             }
             return try askDaemon(operation).index
+        }
+    }
+
+    /// Waits while only the tasks of removed services use the object of a removal.
+    ///
+    /// - Returns: the services that still use it, because one of them exists or the time is over.
+    func awaitLastTasks(before operation: Operation, until limit: ContinuousClock.Instant) throws(Failure) -> [String] {
+        var isAnnounced = false
+        // Polls with reads: each refused removal would add an entry to the log.
+        while true {
+            let users = try servicesUsing(operation)
+            guard !users.isEmpty, ContinuousClock.now < limit, !hasService(of: users) else { return users }
+            if !isAnnounced { printNote("Waiting for the tasks of \(users.joined(separator: ", ")) to end") }
+            isAnnounced = true
+            usleep(100_000)
         }
     }
 

@@ -106,7 +106,8 @@ struct StackDeployment {
         try swarmNetworks().awaitRemoval()
         try keepExternalSecrets()
         let drivers = try StackDrivers(stack, definition, session)
-        let rollouts = try deployDrivers(drivers) + [publishStack(after: drivers)]
+        let earlier = try deployDrivers(drivers)
+        let reply = try publishStack(after: drivers)
         if let after = try? StackObjects(of: stack, networks, session) {
             reportChanges(after)
         } else {
@@ -114,7 +115,8 @@ struct StackDeployment {
         }
         changes?.removals.forEach(session.printWarning)
         noteInactiveServices()
-        return rollouts.filter { $0 != .none }
+        try session.awaitSeedTry(after: reply)
+        return (earlier + [reply.rolloutID]).filter { $0 != .none }
     }
 
     /// Refuses to start a service that would write to the same data as a service that the files no longer have. If its
@@ -197,12 +199,12 @@ struct StackDeployment {
 
     /// Uploads the whole stack, and publishes it. If the cluster refuses it, the drivers' new secrets are taken back. If
     /// the outcome is unknown they stay, since the services may be using them.
-    private mutating func publishStack(after drivers: StackDrivers) throws(Failure) -> RolloutID {
+    private mutating func publishStack(after drivers: StackDrivers) throws(Failure) -> Reply {
         do throws(Failure) { try uploadStack() } catch {
             if !error.leavesOutcomeUnknown { drivers.takeBackSecrets() }
             throw error
         }
-        do throws(Failure) { return try upload.publishPieces().rolloutID } catch {
+        do throws(Failure) { return try upload.publishPieces() } catch {
             if !error.leavesOutcomeUnknown { drivers.takeBackSecrets() }
             throw failure(error)
         }

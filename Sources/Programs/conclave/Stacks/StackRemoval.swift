@@ -233,7 +233,7 @@ struct StackRemoval {
     private func remove(_ object: Removable, until limit: ContinuousClock.Instant) throws(Failure) -> Index {
         do throws(Failure) {
             if let secret = object.stored,
-                let holder = try OldLogins(session: session).holderAgainstRemoval(of: secret, until: limit)
+                let holder = try SecretRemoval.holderAgainstRemoval(of: secret, until: limit, session)
             {
                 session.printNote(
                     "Keeping \(object.key): its login stays valid, since \(holder.reason); "

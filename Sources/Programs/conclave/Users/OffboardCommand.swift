@@ -65,7 +65,7 @@ enum OffboardCommand {
         if isDry {
             try replacement.warnOfLockouts(from: secrets)
         } else {
-            OldLogins(session: session).listOtherLogins(atServersOf: secrets)
+            CredentialCommands.listOtherLogins(atServersOf: secrets, session)
         }
         let left = replacement.left + replacement.warnOfPins(to: secrets) + Int(clamping: list.omitted)
         if list.omitted > 0 {

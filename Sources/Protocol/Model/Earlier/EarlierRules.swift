@@ -308,4 +308,6 @@ extension EarlierRules {
     @inlinable package var keepsBackupsAfterLeak: Bool { level < 14 }
     /// An old login was retired by the cluster's record alone: neither its server nor its clients' nodes were asked.
     @inlinable package var endsLoginsUnasked: Bool { level < 14 }
+    /// `stack rollback` left a file alone once the last deploy's rollout had returned it to an earlier failed deploy's version.
+    @inlinable package var mistakesReturnForChange: Bool { level < 14 }
 }

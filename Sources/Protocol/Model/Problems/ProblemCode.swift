@@ -202,8 +202,8 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A driver has reported a warning, or the version from the last rotation is not in use.
     /// - Remedy: Follow the advice that comes with the problem.
     case rotationRemark = "rotation-remark"
-    /// A running task holds a credential that was retired or has expired.
-    /// - Remedy: Restart the task.
+    /// A program may still use a credential that was retired, has expired, or is gone from its server.
+    /// - Remedy: Restart the task. If it has [saved the login](../Users/Secrets/Lockouts.md), first put the current one there.
     case credentialLost = "credential-lost"
     /// A server refuses a secret's current credential, or no longer has it.
     /// - Remedy: [Rotate the secret, or fix the server](../Users/Secrets/Lockouts.md).

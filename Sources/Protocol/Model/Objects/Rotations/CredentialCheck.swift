@@ -53,6 +53,8 @@ public struct CredentialCheck: Message {
     public var otherLogins: [String] = []
     /// The server lets its administrator in without a password, so no password of that account has ended. Level 14.
     public var asksNoPassword = false
+    /// The other valid versions whose logins the server no longer has. Level 14.
+    public var lostVersions: [UInt64] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -71,6 +73,7 @@ public struct CredentialCheck: Message {
         try coder.strings(10, "listed_keys", &listedKeys)
         try coder.strings(11, "other_logins", &otherLogins)
         try coder.bool(12, "asks_no_password", &asksNoPassword)
+        try coder.uint64s(13, "lost_versions", &lostVersions)
         try coder.unknown(&unknown)
     }
 }
