@@ -113,9 +113,10 @@ final class LoginJudge {
     /// The cluster may end the login of a task that it has given up, but need not: while that task runs on, its sessions are
     /// real, and a login that was seen in a session stays until a person ends it.
     private func noteLoginsOfLeftTasks() {
-        for client in applications.running where client.login.name != currentLogin {
+        for client in applications.running {
+            guard let session = client.session, session.isOpen, session.login != currentLogin else { continue }
             let isLeft = abandonedTasks.contains(client.program.launch.task) || isReplacedInSilence(client)
-            if isLeft { mayStay.insert(client.login.name) }
+            if isLeft { mayStay.insert(session.login) }
         }
     }
 
