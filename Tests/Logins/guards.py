@@ -52,10 +52,9 @@ def seed(servers):
 
     servers.sql("ALTER ROLE keeper PASSWORD 'changed-at-the-server'")
     servers.must("printf changed-at-the-server | conclave secret update --wait keeper -")
-    expect(not (seen := servers.failure("conclave secret check seeded")), "the driver logs in with a right one", seen)
-
     code, output = servers.run("conclave secret rollback --wait keeper@1")
     expect(code and "keeps its value" in output, "a rollback to the outdated seed is refused", (code, output))
+    expect(not (seen := servers.failure("conclave secret check seeded")), "the driver logs in with a right one", seen)
 
     servers.must("printf not-yet-at-the-server | conclave secret update --wait --force keeper -")
     servers.sql("ALTER ROLE keeper PASSWORD 'not-yet-at-the-server'")
@@ -77,10 +76,21 @@ def deployed_seed(servers):
 
     servers.sql("ALTER ROLE warden PASSWORD 'second-password'")
     expect(not (seen := deploy("second-password", 2))[0], "the deploy takes the right one", seen)
-    within(30, "the driver logs in with it", lambda: servers.failure("conclave secret check warden_login"))
+    servers.must("conclave secret rollout inspect --wait warden_admin")
     output = servers.must("conclave stack rollback --detach warden 2>&1")
     expect("since a driver logs in with that value" in output, "stack rollback leaves the seed", output)
     expect(not (seen := servers.failure("conclave secret check warden_login")), "the driver still logs in", seen)
+
+
+def removed_node(servers):
+    """node rm names a task that may lose its login"""
+    servers.create_login("left")
+    servers.must(
+        "conclave service create --quiet --name leftover --constraint node.hostname==w2 --update-monitor 1s "
+        "--secret left --process -- sleep 1d"
+    )
+    output = servers.must("conclave node rm --force w2 2>&1")
+    expect("task leftover.1 may still run on w2 with a login of left" in output, "node rm names the task", output)
 
 
 def compromised(servers):

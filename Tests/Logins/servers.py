@@ -94,8 +94,8 @@ class Servers:
         within(30, f"{code} of {name} names {text}", look)
         return self.problems(code, name)[0]
 
-    def rotate(self, secret):
-        return self.run(f"conclave secret rotate --quiet --monitor 1s --wait --timeout {120 * SCALE}s {secret}")
+    def rotate(self, secret, monitor="1s"):
+        return self.run(f"conclave secret rotate --quiet --monitor {monitor} --wait --timeout {120 * SCALE}s {secret}")
 
     def data_mount(self, name):
         self.must(f"mkdir -m 777 {name}")
@@ -219,5 +219,5 @@ class Servers:
 def running_servers():
     if os.geteuid():
         raise Failure("the hosts need root")
-    with booted(m1="docker", w1="none") as cluster:
+    with booted(m1="docker", w1="none", w2="none") as cluster:
         yield Servers(cluster)

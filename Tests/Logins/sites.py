@@ -150,10 +150,13 @@ class Site:
         self.deploy()
         self.expect_page("after stack rm and a deploy")
 
-    def save_current_login(self, first):
+    def save_current_login(self, first, is_restart_late=False):
         """Follows the advice: edits the file in place, and restarts the program."""
         password = r"s/\(password = '\|^PASSWD = \)[^']*/\1$DB_PASSWORD/"
         self.in_task(f'text=$(sed "s/{first}/$DB_USER/; {password}" {self.settings}); echo "$text" >{self.settings}')
+        if is_restart_late:
+            time.sleep(12)
+            expect(first in self.logins(), f"{self.name}: the old login outlasts the edit", self.logins())
         self.servers.must(f"conclave service update --quiet --force {self.service}")
         self.expect_logins({self.current_user()}, "the old login ends once the file has the current one")
         self.expect_no_problem()
@@ -163,7 +166,9 @@ class Site:
         first = self.rotate_three_times(idle_round)
         if self.saves:
             self.remove_and_deploy()
-            self.save_current_login(first)
+            self.servers.await_problem("credential-kept", self.secret, self.settings)
+            self.expect_rotation(*self.servers.rotate(self.secret))
+            self.save_current_login(first, is_restart_late=True)
         else:
             self.expect_no_problem()
 
@@ -242,7 +247,7 @@ def big_volume(servers):
 
     usual = max(start_task(f"before{number}") for number in range(3))
     rotation = []
-    rotating = threading.Thread(target=lambda: rotation.extend([servers.rotate(site.secret), time.monotonic()]))
+    rotating = threading.Thread(target=lambda: rotation.extend([servers.rotate(site.secret, "5s"), time.monotonic()]))
     rotating.start()
     listing = f"conclave secret rollout ls --filter name={site.secret}"
     servers.must(f"timeout {120 * SCALE} sh -c 'until {listing} | grep -q \"→v2 *completed\"; do sleep 0.05; done'")

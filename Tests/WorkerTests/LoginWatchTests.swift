@@ -23,26 +23,26 @@ struct LoginWatchTests {
 
     @Test func `a running task is searched once for each round, and not without one`() {
         var watch = LoginWatch(question(round: 0))
-        #expect(watch.takePause() == nil)
+        #expect(watch.takePause(age: .seconds(9)) == nil)
         watch.ask(question(round: 3))
-        #expect(watch.takePause() == .zero)
+        #expect(watch.takePause(age: .seconds(9)) == .zero)
         #expect(watch.budget == LoginWatch.budget)
         #expect(
-            watch.recordLook(LoginFindings(), for: question(round: 3), given: [], age: .zero)?.searched == [Self.old])
-        #expect(watch.takePause() == nil)
+            watch.recordLook(LoginFindings(), for: question(round: 3), given: [])?.searched == [Self.old])
+        #expect(watch.takePause(age: .seconds(9)) == nil)
         watch.ask(question(round: 5))
-        #expect(watch.takePause() == .zero)
+        #expect(watch.takePause(age: .seconds(9)) == .zero)
         #expect(watch.budget == LoginWatch.budget)
     }
 
     @Test func `a file with a login is read again and again, without the other files`() {
         var watch = LoginWatch(question(round: 3))
-        _ = watch.takePause()
+        _ = watch.takePause(age: .seconds(9))
         #expect(
-            watch.recordLook(findings([Self.saved]), for: question(round: 3), given: [], age: .zero)?.found == [
+            watch.recordLook(findings([Self.saved]), for: question(round: 3), given: [])?.found == [
                 Self.saved
             ])
-        #expect((0..<6).map { _ in watch.takePause() } == [1, 2, 4, 8, 15, 15].map { .seconds($0) })
+        #expect((0..<6).map { _ in watch.takePause(age: .seconds(9)) } == [1, 2, 4, 8, 15, 15].map { .seconds($0) })
         #expect(watch.budget == .zero && watch.paths == [Self.saved.path])
     }
 
@@ -50,12 +50,12 @@ struct LoginWatchTests {
     func `a login has left a file only if a second look agrees`(isBack: Bool) {
         let asked = question(round: 3, remembering: [Self.saved])
         var watch = LoginWatch(asked)
-        _ = watch.takePause()
-        #expect(watch.recordLook(findings([]), for: asked, given: [], age: .zero) == nil)
-        #expect(watch.takePause() == .seconds(1))
+        _ = watch.takePause(age: .seconds(9))
+        #expect(watch.recordLook(findings([]), for: asked, given: []) == nil)
+        #expect(watch.takePause(age: .seconds(9)) == .seconds(1))
         #expect(watch.budget == LoginWatch.budget)
         let found = isBack ? [Self.saved] : []
-        #expect(watch.recordLook(findings(found), for: asked, given: [], age: .zero)?.found == found)
+        #expect(watch.recordLook(findings(found), for: asked, given: [])?.found == found)
     }
 
     @Test func `a program that has run with an old login keeps it, although its file was edited`() {
@@ -63,13 +63,17 @@ struct LoginWatchTests {
         let edited = findings([FoundLogin(new, in: Self.saved.path)])
         let asked = question(round: 3, remembering: [Self.saved])
         var watch = LoginWatch(asked)
-        _ = watch.recordLook(findings([Self.saved]), for: asked, given: [new], age: .seconds(1))
-        var starting = watch
+        _ = watch.recordLook(findings([Self.saved]), for: asked, given: [new])
         for _ in 0..<3 {
-            #expect(watch.recordLook(edited, for: asked, given: [new], age: .seconds(90))?.found == [Self.saved])
+            #expect(watch.recordLook(edited, for: asked, given: [new])?.found == [Self.saved])
         }
-        _ = starting.recordLook(edited, for: asked, given: [new], age: .seconds(20))
-        #expect(starting.recordLook(edited, for: asked, given: [new], age: .seconds(21))?.found == edited.found)
+    }
+
+    @Test func `an entry point gets a moment to rewrite a file that had a login`() {
+        var known = LoginWatch(question(round: 3, remembering: [Self.saved]))
+        var clean = LoginWatch(question(round: 3))
+        #expect(known.takePause(age: .seconds(1)) == .seconds(4))
+        #expect(clean.takePause(age: .seconds(1)) == .zero)
     }
 
     @Test func `a notified program may replace the login in its file at any age`() {
@@ -77,18 +81,18 @@ struct LoginWatchTests {
         let edited = findings([FoundLogin(new, in: Self.saved.path)])
         let asked = question(round: 3)
         var watch = LoginWatch(asked)
-        _ = watch.recordLook(findings([Self.saved]), for: asked, given: [Self.old], age: .seconds(900))
-        _ = watch.recordLook(edited, for: asked, given: [new], age: .seconds(910))
-        #expect(watch.recordLook(edited, for: asked, given: [new], age: .seconds(911))?.found == edited.found)
+        _ = watch.recordLook(findings([Self.saved]), for: asked, given: [Self.old])
+        _ = watch.recordLook(edited, for: asked, given: [new])
+        #expect(watch.recordLook(edited, for: asked, given: [new])?.found == edited.found)
     }
 
     @Test func `a failed look, or one for an earlier question, is no answer and is repeated`() {
         var watch = LoginWatch(question(round: 3))
-        _ = watch.takePause()
-        #expect(watch.recordLook(nil, for: question(round: 3), given: [], age: .zero) == nil)
-        #expect(watch.takePause() == .seconds(1))
+        _ = watch.takePause(age: .seconds(9))
+        #expect(watch.recordLook(nil, for: question(round: 3), given: []) == nil)
+        #expect(watch.takePause(age: .seconds(9)) == .seconds(1))
         watch.ask(question(round: 5))
-        #expect(watch.recordLook(LoginFindings(), for: question(round: 3), given: [], age: .zero) == nil)
-        #expect(watch.takePause() == .zero)
+        #expect(watch.recordLook(LoginFindings(), for: question(round: 3), given: []) == nil)
+        #expect(watch.takePause(age: .seconds(9)) == .zero)
     }
 }

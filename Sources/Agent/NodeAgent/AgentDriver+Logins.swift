@@ -30,9 +30,10 @@ extension AgentDriver {
     }
 
     func scheduleLoginLook(at id: TaskID) {
-        guard let entry = driven[id], agent.task(id)?.phase == .running, !entry.isSearched,
-            let pause = entry.loginWatch?.takePause()
-        else { return }
+        guard let entry = driven[id], agent.task(id)?.phase == .running, !entry.isSearched else { return }
+        let now = environment.time.wallClock
+        let age = Duration.milliseconds((entry.since?.at ?? now).milliseconds(until: now))
+        guard let pause = entry.loginWatch?.takePause(age: age) else { return }
         entry.loginTimer?.cancel()
         entry.loginTimer = environment.time.after(pause) { [weak self] in
             guard let self, !isShut, !loginLooks.due.contains(id) else { return }
@@ -48,10 +49,8 @@ extension AgentDriver {
             let look = LoginLook(
                 for: watch.question.logins, rereading: watch.paths, budget: watch.budget)
             searchLogins(look, in: id, within: Self.longestLook) { [self] found in
-                let now = environment.time.wallClock
-                let age = Duration.milliseconds((entry.since?.at ?? now).milliseconds(until: now))
                 let answer = entry.loginWatch?.recordLook(
-                    found, for: watch.question, given: shownVersions(of: id), age: age)
+                    found, for: watch.question, given: shownVersions(of: id))
                 if let answer { stepAgent(.runner(id, .searched(answer))) }
                 scheduleLoginLook(at: id)
                 loginLooks.isLooking = false

@@ -5,12 +5,12 @@ import Wire
 
 /// Decides when a node looks for saved logins in the files of one running task, and which look is its answer.
 ///
-/// The leader asks once after each rollout. While a file has a login, that file is read again and again, since the
-/// program's entry point may yet rewrite it. A program that is just rewriting a file has emptied it for a moment. So a login
+/// The leader asks once after each rollout. While a file has a login, that file is read again and again, since a
+/// notified program may yet rewrite it. A program that is just rewriting a file has emptied it for a moment. So a login
 /// counts as gone from a file only if a second look, at all files, agrees.
 ///
-/// A program that has read an old login from a file goes on using it after somebody has edited that file. So once the task is
-/// past its start, in which an entry point may rewrite the file, only the search at its end can let go of such a login.
+/// A program that has read an old login from a file goes on using it after somebody has edited that file. So once a look has
+/// found such a login, only the search at the task's end can let go of it. An entry point gets a moment to rewrite the file first.
 package struct LoginWatch: Sendable {
     package private(set) var question: LoginSearch
     private var answer: LoginFindings?
@@ -25,8 +25,8 @@ package struct LoginWatch: Sendable {
     package static let budget = Duration.seconds(3)
     package static let budgetAtEnd = Duration.milliseconds(400)
 
-    /// How long a program may take to rewrite its settings at its start.
-    package static let startTime = Duration.seconds(60)
+    /// How long an entry point may take to rewrite a file with a login. A rollout watches a new task for as long by default.
+    private static let startTime = Duration.seconds(5)
 
     /// - Parameter inUse: for an adopted task, the old logins that an earlier agent has found.
     package init(_ question: LoginSearch, inUse: [FoundLogin] = []) {
@@ -41,10 +41,14 @@ package struct LoginWatch: Sendable {
     }
 
     /// The time until the next look; `nil`: none is needed.
-    package mutating func takePause() -> Duration? {
+    ///
+    /// - Parameter age: for how long the task has been running.
+    package mutating func takePause(age: Duration) -> Duration? {
         guard question.round != 0 else { return nil }
         if isInDoubt { return .seconds(1) }
-        if exchange(&isAnswerOutdated, with: false) { return .zero }
+        if exchange(&isAnswerOutdated, with: false) {
+            return question.remembered.isEmpty ? .zero : max(.zero, Self.startTime - age)
+        }
         return answer?.round != question.round || !expected.isEmpty ? backoff.takePause() : nil
     }
 
@@ -62,17 +66,15 @@ package struct LoginWatch: Sendable {
 
     /// Takes the result of a look that began while `asked` was the question.
     ///
-    /// - Parameters:
-    ///   - given: the versions that the task has now.
-    ///   - age: for how long its program has run.
+    /// - Parameter given: the versions that the task has now.
     /// - Returns: the answer for the leader; `nil`: there is none yet.
     package mutating func recordLook(
-        _ found: LoginFindings?, for asked: LoginSearch, given: [SourceVersion], age: Duration
+        _ found: LoginFindings?, for asked: LoginSearch, given: [SourceVersion]
     )
         -> LoginFindings?
     {
         guard var found, asked == question else { return nil }
-        let lasting = age < Self.startTime ? [] : inUse.filter { isSought($0) && !$0.isAmong(given) }
+        let lasting = inUse.filter { isSought($0) && !$0.isAmong(given) }
         found.found = lasting + found.found.filter { new in !lasting.contains { $0.path == new.path } }
         let hasLostLogin = expected.contains { found.reread.contains($0.path) && !found.found.contains($0) }
         isInDoubt = hasLostLogin && !isInDoubt

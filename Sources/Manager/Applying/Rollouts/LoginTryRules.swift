@@ -77,6 +77,15 @@ enum LoginTryRules {
         return fault.prefixed("the new value could not be tried at the server of \(name): ", as: .seedUntried)
     }
 
+    /// Notes that a value which its servers have accepted is about to be completed, so that the next one is tried too.
+    static func noteAcceptedSeed(_ value: SourceVersion, _ tx: inout Transaction) {
+        guard var seed = tx.store.secrets[value.secretID],
+            !tx.store.rotatingLogins.secrets(administeredWith: seed).isEmpty
+        else { return }
+        seed.workingSeedVersion = value.version
+        tx.putSilently(seed)
+    }
+
     // MARK: - The way back
 
     /// Ends a rollout's way forward, as for tasks that have failed.

@@ -29,8 +29,8 @@ extension LoginHolds {
             holder.reason =
                 "\(Workload(storedName: file.service)) has saved it in \(file.path.printable) on \(nodeName(file.nodeID))"
             holder.advice =
-                "make the program take its login from the secret at each start; or put the current login into that file, "
-                + "then \(Workload(storedName: file.service).restartAdvice). To lock the program out instead: \(retire)"
+                "put the current login into that file, or take the old one out and let the program read the secret at each "
+                + "start; then \(Workload(storedName: file.service).restartAdvice). If no program needs the login: \(retire)"
             holder.isEvidence = true
             holder.outlivesTasks = true
         case .session(let address):
@@ -75,7 +75,7 @@ extension LoginHolds {
                 })
         }
         // A search that is under way may show that a file no longer has the login.
-        let isSearching = holds.contains { if case .search = $0.hold { true } else { false } }
+        let isSearching = holds.contains(where: \.hold.isSearch)
         let lasting = holds.filter {
             switch $0.hold {
             case .search: false

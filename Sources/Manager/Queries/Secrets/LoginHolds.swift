@@ -21,6 +21,8 @@ package struct LoginHolds {
         case search(StoredTask)
         /// The server refuses the completed version.
         case noSuccessor
+
+        package var isSearch: Bool { if case .search = self { true } else { false } }
     }
 
     let store: ReplicatedStore

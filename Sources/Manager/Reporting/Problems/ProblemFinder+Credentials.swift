@@ -15,7 +15,6 @@ extension ProblemFinder {
     private static let readingMilliseconds: UInt64 = 5000
     /// How long a node may take to search a task's files for a saved login.
     private static let searchMilliseconds: UInt64 = 60_000
-    private static let rewriteMilliseconds: UInt64 = 3000
     private static let namedHolders = 3
 
     /// The problems of all three kinds. A secret gets `credential-lost` only once, although two searches can find it.
@@ -81,7 +80,9 @@ extension ProblemFinder {
         guard secret.head.isEmpty, store.credentialNeeds.isAtRest(secret) else { return nil }
         let changed = lastChange(of: secret)
         let start = store.rollouts[secret.standing?.rolloutID ?? .none]?.meta?.created ?? changed
-        let found = store.loginHolds.holds(on: secret, observed: observed.tasks).filter { number, hold in
+        let holds = store.loginHolds.holds(on: secret, observed: observed.tasks)
+        let isSearching = holds.contains(where: \.hold.isSearch)
+        let found = holds.filter { number, hold in
             let due = max(changed, secret[version: number]?.hook?.retireAfter ?? .zero)
             return switch hold {
             case .noSuccessor: false
@@ -91,12 +92,12 @@ extension ProblemFinder {
                     && observed.status(of: task).state == .running
             // The next task may be about to rewrite the file that its predecessor has left.
             case .saved(let file):
-                due <= time && (file.since < start || changed.adding(milliseconds: Self.rewriteMilliseconds) <= time)
+                due <= time && (file.since < start || !isSearching)
             case .silentTask: due <= time
             case .session: true
             }
         }
-        if let (number, hold) = found.first(where: { secret.lastCheck?.lostVersions.contains($0.version) == true }) {
+        if let (number, hold) = found.first(where: { secret.lastCheck?.lacksLogin(of: $0.version) == true }) {
             let holder = store.loginHolds.holder(hold, of: number, in: secret)
             return Problem(
                 .credentialLost, ProblemObject(secret), since: changed,

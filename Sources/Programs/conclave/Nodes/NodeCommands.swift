@@ -112,7 +112,9 @@ enum NodeCommands {
                 $0.reference = reference
                 $0.force = session.parsed.has("force")
             }
+            let warnings = OldLogins(session: session).warningsBeforeGivingUp([reference])
             _ = try session.askDaemon(.deleteNode(delete))
+            warnings.forEach(session.printWarning)
             session.print(reference)
         }
     }
@@ -137,8 +139,9 @@ enum NodeCommands {
         var lost = DeclareLost()
         lost.nodes = session.parsed.arguments
         lost.acceptsEmpty = session.parsed.has("empty")
-        OldLogins(session: session).warnOfUnsearchedData(on: lost.nodes)
+        let warnings = OldLogins(session: session).warningsBeforeGivingUp(lost.nodes)
         _ = try session.askDaemon(.declareLost(lost))
+        warnings.forEach(session.printWarning)
         for name in lost.nodes { session.print(name) }
         return 0
     }

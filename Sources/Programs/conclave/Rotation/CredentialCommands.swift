@@ -25,6 +25,10 @@ enum CredentialCommands {
             session.print(reference)
             if !check.warning.isEmpty { session.printWarning("\(secret.name): \(check.warning)") }
             if check.asksNoPassword { session.printWarning("the server of \(secret.name) asks for no password") }
+            for version in check.lostVersions {
+                session.printWarning(
+                    "the server no longer has the old login \(secret.name)@\(version); see conclave status")
+            }
             if !check.strangers.isEmpty {
                 session.printWarning("no secret stands for the logins \(check.strangers.joined(separator: ", "))")
             }

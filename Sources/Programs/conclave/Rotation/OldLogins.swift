@@ -2,6 +2,7 @@ import CommandLine
 import DriverContract
 import Meanings
 import Model
+import Store
 import Text
 import Wire
 
@@ -51,7 +52,7 @@ struct OldLogins {
     }
 
     private static func staying(_ holder: LoginHolder, of secret: Secret) -> String {
-        let isLost = secret.lastCheck?.lostVersions.contains(holder.version) == true
+        let isLost = secret.lastCheck?.lacksLogin(of: holder.version) == true
         return "the old login \(secret.name)@\(holder.version) "
             + (isLost ? "is gone from its server, but may be needed" : "stays valid")
     }
@@ -75,20 +76,34 @@ struct OldLogins {
         }
     }
 
-    /// Lists the logins that only wait for these nodes to search their tasks' files, and so end once the nodes are lost.
-    func warnOfUnsearchedData(on references: [String]) {
-        let nodes = references.compactMap { try? NodeCommands.findNode($0, session).node?.id }
-        guard !nodes.isEmpty, case .secrets(let list)? = (try? session.askDaemon(.listSecrets(ListObjects())))?.result
-        else { return }
-        for secret in list.secrets.compactMap(\.secret) {
-            for version in secret.versions where version.isValidLogin && version.number != secret.completed {
-                let files = (version.hook?.savedIn ?? []).filter { $0.path.isEmpty && nodes.contains($0.nodeID) }
-                for service in Set(files.map(\.service)).sorted() {
-                    session.printWarning(
-                        "\(secret.name)@\(version.number) may now end, although \(Workload(storedName: service)) may have "
-                            + "saved it in its data; if you bring that data back, put the current login into it")
+    /// Warnings about the logins that wait for these nodes, and so may end once the nodes are lost or removed. That includes a
+    /// login that is still the current one, which a later rotation would end.
+    func warningsBeforeGivingUp(_ references: [String]) -> [String] {
+        let nodes = references.compactMap { try? NodeCommands.findNode($0, session).node }.filter { !$0.isLost }
+        guard !nodes.isEmpty, case .secrets(let list)? = (try? session.askDaemon(.listSecrets(ListObjects())))?.result,
+            case let secrets = list.secrets.compactMap(\.secret).filter(\.hasOwnCredential), !secrets.isEmpty
+        else { return [] }
+        let tasks = ((try? TaskCommands.listTasks(ListTasks(), session)) ?? []).compactMap(\.task)
+        var warnings: [String] = []
+        for node in nodes {
+            let left = tasks.filter { $0.nodeID == node.id && (!$0.hasEnded || $0.state == .orphaned) }
+            for secret in secrets {
+                let end = "nothing keeps that login valid now"
+                for name in Set(left.filter { $0.spec.secretIDs.contains(secret.id) }.map(\.name)).sorted() {
+                    warnings.append("task \(name) may still run on \(node.name) with a login of \(secret.name); \(end)")
+                }
+                let files = secret.versions.filter(\.isValidLogin).flatMap { $0.hook?.savedIn ?? [] }
+                for service in Set(files.filter { $0.path.isEmpty && $0.nodeID == node.id }.map(\.service)).sorted() {
+                    warnings.append(
+                        "\(Workload(storedName: service)) may have saved a login of \(secret.name) in its data on "
+                            + "\(node.name); \(end), so if you bring that data back, put the current login into it")
                 }
             }
         }
+        return warnings
     }
+}
+
+extension Secret {
+    fileprivate var hasOwnCredential: Bool { head.isEmpty && versions.contains(where: \.mayHaveCredential) }
 }

@@ -51,9 +51,9 @@ enum SecretRemoval {
             }
             // The cluster will refuse this removal, so the credentials must stay valid.
             let isProtected = !deletion.force && ([secret] + set).contains(where: \.traits.keepsValue)
-            if !isProtected, let holder = try holderAgainstRemoval(of: secret, until: limit, session) {
+            if !isProtected, let reason = try reasonAgainstRemoval(of: secret, until: limit, session) {
                 throw Failure(
-                    .conflict, "secret \(secret.name) stays, and its login stays valid", why: holder.reason,
+                    .conflict, "secret \(secret.name) stays, and its login stays valid", why: reason,
                     try:
                         "to end the login too: conclave secret rm --retire \(secret.name); to leave it valid: --retire=false"
                 )
@@ -85,14 +85,15 @@ enum SecretRemoval {
 
     /// Why a secret must stay when it is removed without `--retire`; `nil`: nobody has saved a login of it. Each task's files
     /// are searched as it ends, so this first waits for the last ones.
-    static func holderAgainstRemoval(of secret: Secret, until limit: ContinuousClock.Instant, _ session: Session)
-        throws(Failure) -> LoginHolder?
+    static func reasonAgainstRemoval(of secret: Secret, until limit: ContinuousClock.Instant, _ session: Session)
+        throws(Failure) -> String?
     {
         guard secret.versions.contains(where: \.isValidLogin), !session.parsed.isGiven("retire") else { return nil }
         let reference = secret.id.description
         let users = try session.awaitLastTasks(before: .deleteSecret(.unused(reference)), until: limit)
         guard !users.isEmpty else {
-            return try SecretCommands.findSecret(reference, session).loginHolders.first(where: \.outlivesTasks)
+            let holders = try SecretCommands.findSecret(reference, session).loginHolders.filter(\.outlivesTasks)
+            return holders.isEmpty ? nil : Set(holders.map(\.reason)).sorted().prefix(10).joined(separator: ", and ")
         }
         // The cluster refuses the removal with its own words.
         guard !session.hasService(of: users) else { return nil }

@@ -233,11 +233,15 @@ struct StackRemoval {
     private func remove(_ object: Removable, until limit: ContinuousClock.Instant) throws(Failure) -> Index {
         do throws(Failure) {
             if let secret = object.stored,
-                let holder = try SecretRemoval.holderAgainstRemoval(of: secret, until: limit, session)
+                let reason = try SecretRemoval.reasonAgainstRemoval(of: secret, until: limit, session)
             {
+                // A server that goes with the stack can retire nothing afterwards.
+                let losesServer = secret.boundServices.contains {
+                    $0.stack == secret.spec?.labels[StackLabel.namespace]
+                }
                 session.printNote(
-                    "Keeping \(object.key): its login stays valid, since \(holder.reason); "
-                        + "if that data is no longer needed, conclave secret rm --retire=false removes it")
+                    "Keeping \(object.key): its login stays valid, since \(reason); if that data is no longer needed: "
+                        + "conclave secret rm --retire\(losesServer ? "=false" : "") \(secret.name)")
                 return .zero
             }
             session.printNote("Removing \(object.key)")

@@ -114,9 +114,11 @@ final class LoginJudge {
     /// real, and a login that was seen in a session stays until a person ends it.
     private func noteLoginsOfLeftTasks() {
         for client in applications.running {
-            guard let session = client.session, session.isOpen, session.login != currentLogin else { continue }
+            let sessions = [client.session].compactMap(\.self) + client.draining.map(\.session)
+            let old = sessions.filter { $0.isOpen && $0.login != currentLogin }
+            guard !old.isEmpty else { continue }
             let isLeft = abandonedTasks.contains(client.program.launch.task) || isReplacedInSilence(client)
-            if isLeft { mayStay.insert(session.login) }
+            if isLeft { mayStay.formUnion(old.map(\.login)) }
         }
     }
 

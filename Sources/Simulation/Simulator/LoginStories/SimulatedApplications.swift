@@ -15,7 +15,7 @@ final class SimulatedApplications: ProgramBehaviour {
         fileprivate(set) var connectedSince: UInt64?
         fileprivate var nextConnection: UInt64 = 0
         /// The sessions from before a reload, each with the time until which it runs statements.
-        fileprivate var draining: [(session: SimulatedServer.Session, until: UInt64)] = []
+        fileprivate(set) var draining: [(session: SimulatedServer.Session, until: UInt64)] = []
 
         fileprivate init(_ application: Application, _ program: SimulatedProgram, on host: SimulatedHost) {
             self.application = application
