@@ -14,6 +14,8 @@ struct LoginStoryTests {
         ("rotation,overlap,restored-database,rollback", "rereads", 16),
         ("rotation,restored-database,overlap,stop,retire", "rereads", 2141),
         ("rotation,restored-database,slow-commit,lost-node,rotation,rotation", "rereads", 2086),
+        // A pooler's last statements for a replaced task counted, although its node had returned and stopped it.
+        ("silent-daemon,rotation", "pools", 1358),
         // A replaced task works on at the server, so its login rightly stays.
         ("rotation,silent-daemon", "restarts", 93),
     ]

@@ -102,7 +102,8 @@ extension Planner {
                     $0.rolloutID = object.standing?.rolloutID ?? .none
                     guard let secret, secret.oldCredentials.contains(where: \.isValidLogin)
                     else { return }
-                    $0.sessions = view.store.loginHolds.sessionRule(of: secret, ledger: view.ledger)
+                    $0.sessions = view.store.loginHolds.sessionRule(
+                        of: secret, ledger: view.ledger, orphansEnd: view.lastOrphanEnd(using: source))
                 })
         }
     }

@@ -9,12 +9,22 @@ import Store
 extension PlanView {
     /// Until when an orphan may still be stopping; `nil`: its node is away, or has been back for long enough.
     func stopEnd(ofOrphan orphan: StoredTask) -> Timestamp? {
+        presumedEnd(ofOrphan: orphan).flatMap { time < $0 ? $0 : nil }
+    }
+
+    private func presumedEnd(ofOrphan orphan: StoredTask) -> Timestamp? {
         guard let status = store.sharedNode(orphan.nodeID)?.value.status, status.state == .ready,
             !isAhead(status.since)
         else { return nil }
-        let end = status.since.adding(milliseconds: orphan.graceMilliseconds).adding(
+        return status.since.adding(milliseconds: orphan.graceMilliseconds).adding(
             milliseconds: PlanLimits.orphanMilliseconds)
-        return time < end ? end : nil
+    }
+
+    /// Until when the orphans of returned nodes may have run with a secret; 0: there are none.
+    func lastOrphanEnd(using source: Source) -> Timestamp {
+        let tasks = store.serviceIDs(using: source).flatMap(store.sharedTasks(of:))
+        return tasks.filter { $0.value.state == .orphaned }.compactMap { presumedEnd(ofOrphan: $0.value) }.max()
+            ?? .zero
     }
 
     /// The wait for an orphan that may still be stopping with a secret's old files; `nil`: there is none.

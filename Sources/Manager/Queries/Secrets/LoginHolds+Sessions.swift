@@ -10,10 +10,12 @@ extension LoginHolds {
     ///
     /// A task that has ended may have left connections in a pooler, which stay idle. A task that was notified instead may go
     /// on working with its open connections, and may need a moment before its new ones have the new login.
-    package func sessionRule(of secret: Secret, ledger: [TaskID: [HeldVersion]]) -> SessionRule {
+    ///
+    /// - Parameter orphansEnd: when the programs ended that had run on after their silent nodes' tasks were given up.
+    package func sessionRule(of secret: Secret, ledger: [TaskID: [HeldVersion]], orphansEnd: Timestamp) -> SessionRule {
         var rule = SessionRule()
         let oldest = secret.oldCredentials.first?.created ?? .zero
-        rule.since = max(secret.standing?.lastClientEnd ?? .zero, oldest)
+        rule.since = max(secret.standing?.lastClientEnd ?? .zero, oldest, orphansEnd)
         let meta = store.rollouts[secret.standing?.rolloutID ?? .none]?.meta
         let changed = meta?.updated ?? secret.standing?.replaced ?? .zero
         let clients = store.tasks(using: secret.source).filter {
