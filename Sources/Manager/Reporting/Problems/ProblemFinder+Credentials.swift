@@ -97,23 +97,23 @@ extension ProblemFinder {
             case .session: true
             }
         }
-        if let (number, hold) = found.first(where: { secret.lastCheck?.lacksLogin(of: $0.version) == true }) {
-            let holder = store.loginHolds.holder(hold, of: number, in: secret)
-            return Problem(
-                .credentialLost, ProblemObject(secret), since: changed,
-                "the server no longer has the old login \(secret.name)@\(number), and \(holder.reason)",
-                try: holder.advice)
-        }
-        let holders = found.prefix(Self.namedHolders).map {
+        let lost = found.filter { secret.lastCheck?.lacksLogin(of: $0.version) == true }
+        let shown = lost.isEmpty ? found : lost
+        let holders = shown.prefix(Self.namedHolders).map {
             store.loginHolds.holder($0.hold, of: $0.version, in: secret)
         }
         guard let holder = holders.first else { return nil }
-        var others = holders.dropFirst().map { "; v\($0.version) stays, since \($0.reason)" }.joined()
-        if found.count > holders.count { others += "; and there are \(found.count - holders.count) more reasons" }
+        let fate = lost.isEmpty ? "stays, since" : "is gone, and"
+        var others = holders.dropFirst().map { "; v\($0.version) \(fate) \($0.reason)" }.joined()
+        if shown.count > holders.count { others += "; and there are \(shown.count - holders.count) more reasons" }
+        let login = "\(secret.name)@\(holder.version)"
+        let claim =
+            lost.isEmpty
+            ? "the old credential of \(login) stays valid, since"
+            : "the server no longer has the old login \(login), and"
         return Problem(
-            .credentialKept, ProblemObject(secret), since: changed,
-            "the old credential of \(secret.name)@\(holder.version) stays valid, since \(holder.reason)\(others)",
-            try: holder.advice)
+            lost.isEmpty ? .credentialKept : .credentialLost, ProblemObject(secret), since: changed,
+            "\(claim) \(holder.reason)\(others)", try: holder.advice)
     }
 
     /// Reports a signing key whose overlap is over, and that stays accepted for a task on a node that is down.
