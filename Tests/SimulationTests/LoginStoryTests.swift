@@ -16,6 +16,11 @@ struct LoginStoryTests {
         ("rotation,restored-database,slow-commit,lost-node,rotation,rotation", "rereads", 2086),
         // A pooler's last statements for a replaced task counted, although its node had returned and stopped it.
         ("silent-daemon,rotation", "pools", 1358),
+        // A restored cluster ended the saved login of an application that had not run since.
+        ("abort,overlap,restored-cluster,abort", "saves", 742),
+        ("overlap,retire,stop,restored-cluster,slow-commit,backup", "idles,rewrites", 325),
+        // A restored cluster has a paused rollout of a login that the restored database lacks.
+        ("silent-daemon,pause,backup,new-leader,restored-database,restored-cluster", "restarts", 528),
         // A replaced task works on at the server, so its login rightly stays.
         ("rotation,silent-daemon", "restarts", 93),
     ]

@@ -41,11 +41,20 @@ enum SavedLoginRules {
 
     /// Earlier levels have searched no task as it ended, so any stopped client with data may have saved its login.
     static func doubtStoppedClients(_ tx: inout Transaction) {
+        doubtClients(&tx) { tasks in !tasks.contains { $0.isAlive && $0.nodeID != .none } }
+    }
+
+    /// A restored store lacks what was found since, and the tasks that it takes for alive may have ended long ago.
+    static func doubtAllClients(_ tx: inout Transaction) {
+        if !tx.store.earlier.endsLoginsUnasked { doubtClients(&tx) { _ in true } }
+    }
+
+    private static func doubtClients(_ tx: inout Transaction, whose isDoubted: ([StoredTask]) -> Bool) {
         for var secret in tx.store.secretsWithPrograms where secret.versions.contains(where: \.isValidLogin) {
             for service in tx.store.services.values(of: tx.store.serviceIDs(using: secret.source)) {
                 let tasks = tx.store.tasks(of: service.id)
                 let hasRun = service.kind == .service || service.kind == .job && !tasks.isEmpty
-                guard service.writesData, hasRun, !tasks.contains(where: { $0.isAlive && $0.nodeID != .none }),
+                guard service.writesData, hasRun, isDoubted(tasks),
                     !tx.store.rotationState.isServed(secret.source, by: service.name)
                 else { continue }
                 var position = SavedLogin()

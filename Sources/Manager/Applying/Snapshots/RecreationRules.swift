@@ -55,6 +55,7 @@ enum RecreationRules {
         }
         AccountRules.suspendUsers(&tx)
         HomeRules.doubtHomes(&tx)
+        SavedLoginRules.doubtAllClients(&tx)
         cluster.absentNodes = (tx.store.cluster?.absentNodes ?? []).filter { $0.name.folded != manager.name.folded }
         cluster.recreated = time
         cluster.lastMember = founder

@@ -172,7 +172,7 @@ package final class LoginStory: ClusterStory {
                 replace.reference = words[3]
                 replace.restart = true
                 try ask(.replaceService(replace))
-            } else if words.starts(with: ["rollout", "resume"]) {
+            } else if words.starts(with: ["secret", "rollout", "resume"]) {
                 try steerRollout(.resume)
             } else {
                 continue
