@@ -84,13 +84,13 @@ def deployed_seed(servers):
 
 def removed_node(servers):
     """node rm names a task that may lose its login"""
-    servers.create_login("left")
+    servers.create_login("behind")
     servers.must(
         "conclave service create --quiet --name leftover --constraint node.hostname==w2 --update-monitor 1s "
-        "--secret left --process -- sleep 1d"
+        "--secret behind --process -- sleep 1d"
     )
     output = servers.must("conclave node rm --force w2 2>&1")
-    expect("task leftover.1 may still run on w2 with a login of left" in output, "node rm names the task", output)
+    expect("task leftover.1 may still run on w2 with a login of behind" in output, "node rm names the task", output)
 
 
 def compromised(servers):
