@@ -125,7 +125,9 @@ class Cluster:
     # Problems
 
     def problems(self):
-        return json.loads(self.must("m1", "conclave status --format json"))["Problems"] or []
+        """These clusters keep no backups, so the two problems that ask for one are left out."""
+        listed = json.loads(self.must("m1", "conclave status --format json"))["Problems"] or []
+        return [each for each in listed if each["Code"] != "recovery-key-missing" and each["Kind"] != "backup"]
 
     def expect_sound(self, event):
         self.expect_traffic(event)

@@ -72,12 +72,18 @@ struct ClusterUpTests {
         let file = "{package: \(Packages.name(revision: 1)), ssh-config: ssh_config, managers: {m1: 10.0.0.11}}"
         try hosts.must(0, "cat >hosts.yaml; echo other >unlock.key", input: file)
         func answer(_ keys: String) throws -> String { try hosts.must(0, "script -qec '\(up)' /dev/null", input: keys) }
+        func seen(_ words: String) -> String {
+            "timeout 300 sh -c \"until grep -q '\(words)' screen; do sleep 0.2; done\""
+        }
         func isLocking() throws -> Bool {
             try hosts.must(1, "conclave status --format '{{.Keys.Autolock}}'") == "true\n"
         }
         let question = "Lock the managers, and save the key in unlock-2.key? [y/N]"
 
-        let declined = try answer("\n")
+        let keys =
+            "\(seen("Enter the key")); grep -om1 'CNCLR-[0-9A-Za-z-]*' screen; \(seen("Lock the managers")); echo"
+        let declined = try hosts.must(0, ": >screen; (\(keys)) | timeout 600 script -qfec '\(up)' screen")
+        #expect(try hosts.must(1, "conclave status --format '{{.HasRecoveryKey}}'") == "true\n")
         #expect(declined.contains(question) && declined.contains("--autolock=true"), "\(declined)")
         #expect(try !hosts.must(0, up, input: "y\n").contains("[y/N]"))
         #expect(try !isLocking())

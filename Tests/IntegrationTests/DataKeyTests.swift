@@ -176,9 +176,10 @@ struct DataKeyTests {
             conclave secret update --generate password key
             """)
         let problems = "conclave problem ls || true"
-        #expect(try !site.shell(problems).contains("backup-outdated"))
+        let lacking = try site.shell(problems)
+        #expect(lacking.contains("disks has key") && !lacking.contains("would bring back"), "\(lacking)")
         try site.shell("conclave secret update --leaked --generate password key")
-        #expect(try site.shell(problems).contains("conclave backup create FILE"))
+        #expect(try site.shell(problems).contains("would bring back"))
         #expect(
             try site.shell("conclave backup rehearse --passphrase-file phrase first.backup").contains("a leaked key"))
         #expect(try !site.shell("\(backUp) second.backup; \(problems)").contains("backup-outdated"))

@@ -58,6 +58,6 @@ struct DatabaseTests {
         try hosts.deploy()
         try hosts.expectRows(after: "a new deploy")
         #expect(try hosts.home == home)
-        try rig.waitFor(1, "conclave status --check")
+        try rig.waitFor(1, "\(backUpCluster) && conclave status --check")
     }
 }

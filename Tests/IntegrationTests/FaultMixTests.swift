@@ -35,7 +35,7 @@ struct FaultMixTests {
             try rig.waitFor(1, deploy)
             try rig.waitFor(1, deploy + " --wait")
             try rig.waitFor(1, "! conclave secret rollout ls --format '{{.State}}' | grep -E 'running|monitoring'")
-            try rig.waitFor(1, "conclave status --check")
+            try rig.waitFor(1, "\(backUpCluster) && conclave status --check")
             try hosts.expectRows(after: story)
             try expectTruth(rig, story)
         }

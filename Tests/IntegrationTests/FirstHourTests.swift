@@ -125,6 +125,7 @@ struct FirstHourTests {
         func unwrapped(_ lines: [String]) -> String {
             lines.flatMap { $0.split(separator: " ") }.joined(separator: " ")
         }
+        try hosts.must(1, backUpCluster)
         #expect(try screen("status").first == "Healthy: the cluster has no problems.")
 
         try hosts.must(

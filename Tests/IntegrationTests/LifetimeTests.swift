@@ -13,6 +13,7 @@ struct LifetimeTests {
         let clocks = try ShiftedClocks(cluster)
         let nodes = managers + ["w1", "w2"]
         try cluster.form(managers: managers, workers: ["w1", "w2"])
+        try cluster.must("m1", "swarm", "recovery-key", "--save", cluster.base.path + "/recovery.key")
         let service = try PinnedService("web", on: "w1", in: cluster, through: "m1")
         let processes = service.processes
 

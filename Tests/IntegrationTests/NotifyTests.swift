@@ -137,14 +137,15 @@ import Testing
             try hosts.must(1, "(\(line)) >/dev/null && conclave problem ls --format '{{.State}} {{.Code}} {{.Object}}'")
                 .split(separator: "\n").filter { $0.hasPrefix("open") }.map { String($0.dropFirst(5)) }
         }
-        let backUp = "rm -f backup; conclave backup create --to $(cat public) backup 2>&1"
+        let backUp = "conclave backup create --force backup 2>&1"
         let restore = "conclave swarm leave --force && conclave backup restore --key key backup"
         try hosts.must(
             1,
-            "conclave backup keygen key >public && conclave authority create && conclave secret create --generate password p"
+            "conclave swarm recovery-key --save key && conclave authority create && echo 1 | conclave secret create p -"
         )
         #expect(
-            try problems(after: "\(backUp) && conclave secret rotate p && conclave swarm join-token --uses 1 worker")
+            try problems(
+                after: "\(backUp) && echo 2 | conclave secret update p - && conclave swarm join-token --uses 1 worker")
                 == [])
         #expect(try problems(after: "conclave swarm join-token --rotate manager") == ["backup-outdated cluster"])
         #expect(try problems(after: "\(backUp) && conclave authority rotate") == ["backup-outdated cluster"])

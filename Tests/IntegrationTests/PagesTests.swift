@@ -42,7 +42,10 @@ struct ContainerPagesTests {
         let hosts = try WholeHosts(1)
         defer { hosts.tearDown() }
         let tools = hosts.tools(1)
-        defer { _ = try? hosts.run(1, "conclave swarm leave -f; docker swarm leave -f; \(tools)/engine stop ~/engine") }
+        defer {
+            _ = try? hosts.run(
+                1, "conclave swarm leave -f --discard; docker swarm leave -f; \(tools)/engine stop ~/engine")
+        }
         try hosts.must(
             1, "{ echo ann s3cret; sleep infinity; } | \(tools)/Fixtures/registry 5000 registry.log >registry.out &")
         try hosts.must(1, "\(tools)/engine start swarm ~/engine && ln -s ~/engine/engine.sock /run/docker.sock")
@@ -73,7 +76,7 @@ struct GatewayPagesTests {
         let hosts = try WholeHosts(1)
         defer { hosts.tearDown() }
         let tools = hosts.tools(1)
-        defer { _ = try? hosts.run(1, "conclave swarm leave -f; \(tools)/engine stop ~/engine") }
+        defer { _ = try? hosts.run(1, "conclave swarm leave -f --discard; \(tools)/engine stop ~/engine") }
         try hosts.must(1, "\(tools)/engine start swarm ~/engine && ln -s ~/engine/engine.sock /run/docker.sock")
         try hosts.must(1, "docker tag centos busybox && cp ../conclave-net .")
         try hosts.startDaemon(1)
@@ -94,7 +97,7 @@ struct VolumePagesTests {
         try hosts.must(1, "cat >~/engine/daemon.json", input: settings)
         try hosts.controlEngine(1, "kill", "again")
         try hosts.must(1, "docker commit -c 'HEALTHCHECK --interval=1s CMD true' $(docker create centos true) checked")
-        try hosts.waitFor(1, "conclave status --check")
+        try hosts.waitFor(1, "\(backUpCluster) && conclave status --check")
         try hosts.must(1, "conclave service create --name app --constraint node.role==manager --init checked sleep 1d")
         #expect(
             try hosts.must(1, "docker inspect -f '{{.HostConfig.LogConfig.Type}}' $(docker ps -q)").contains("syslog"))

@@ -7,7 +7,7 @@ struct SickNodeTests {
     @Test func `a dead engine is a problem, rolls back no good value, and its task verifies the value later`() throws {
         let rig = try Rig("sick", ["m1": "docker", "w1": "podman"])
         defer { rig.tearDown() }
-        try rig.must(1, "printf key-1 | conclave secret create api -")
+        try rig.must(1, "printf key-1 | conclave secret create api - && \(backUpCluster)")
         try rig.must(
             1,
             "conclave service create --name web --replicas 2 --init --secret api --verify 'grep -q ^key- /run/secrets/api' centos sleep 999"

@@ -107,6 +107,7 @@ struct SourcesTests {
         #expect(try cluster.ask("exec shop_app.1 cat /run/secrets/user").output == "two")
         #expect(try eventually { try leases(cluster) == ["2"] })
         #expect(try cluster.ask("stack rm shop").code == 0 && leases(cluster) == [])
+        #expect(try cluster.ask("secret rm shop_code").code == 0)
 
         // Of two secrets that get drivers, the second fails.
         for isDriven in [false, true] {

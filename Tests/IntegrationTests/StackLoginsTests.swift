@@ -56,7 +56,9 @@ struct StackLoginsTests {
         #expect(refused.output.contains("if OTHER_PASS of board_app logs in"), "\(refused.all)")
         try rig.must(1, "conclave stack retire-passwords -q --force board")
         try rig.waitFor(
-            1, "\(logIn("$DB_USER", "$DB_PASSWORD")) && conclave secret check board_login && conclave status --check")
+            1,
+            "\(logIn("$DB_USER", "$DB_PASSWORD")) && conclave secret check board_login && \(backUpCluster) && conclave status --check"
+        )
         for user in ["ann", "root"] {
             #expect(try rig.run(on: "m1", logIn(user, "#s3cret")).output.contains("Access denied"))
         }
@@ -101,6 +103,7 @@ struct StackLoginsTests {
             #expect(refused.code != 0 && refused.all.contains("conclave stack start shop"), "\(refused.all)")
         }
         #expect(try rig.must(1, "conclave secret ls").contains("server stopped"))
+        try rig.must(1, backUpCluster)
         #expect(try rig.must(1, "conclave problem ls --format '{{.Code}}'") == "old-password-works\n")
 
         // The rotation that was asked for follows the start.
@@ -225,7 +228,7 @@ struct StackLoginsTests {
         try rig.waitFor(1, "conclave status | tee /dev/stderr | grep 'shop_0123456789ab; the cluster uses \(login)'")
         try rig.must(1, "\(psql) -c 'DROP ROLE shop_0123456789ab'")
         try rig.must(1, "conclave secret rotate --monitor 1s --wait shop_login")
-        try rig.waitFor(1, "conclave status --check")
+        try rig.waitFor(1, "\(backUpCluster) && conclave status --check")
     }
 
     private func expectHeldServiceIsScaled(_ rig: Rig) throws {
@@ -233,7 +236,7 @@ struct StackLoginsTests {
         try rig.waitFor(1, "conclave problem ls | grep deploy-held")
         #expect(try rig.must(on: "m1", "conclave service scale -q shop_app=0 2>&1") == "shop_app scaled to 0")
         try rig.must(1, "conclave stack rollback --detach shop")
-        try rig.waitFor(1, "conclave exec shop_app.1 true && conclave status --check")
+        try rig.waitFor(1, "conclave exec shop_app.1 true && \(backUpCluster) && conclave status --check")
     }
 
     /// The new deploy has an internal network, and its command and its leader end at once.

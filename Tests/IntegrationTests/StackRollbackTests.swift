@@ -78,7 +78,8 @@ import Testing
         #expect(try hosts.must(1, "conclave stack rm shop 2>&1").contains("Keeping secret shop_key"))
         try hosts.must(1, deploy(1) + " --wait")
         #expect(try hosts.must(1, "conclave exec shop_app.1 cat /run/secrets/key").contains("key-1"))
-        try hosts.must(1, "sed -i 's/{external: true, name: shop_key}/{environment: KEY}/' stack.yml && \(deploy(1))")
+        try hosts.must(1, "printf key-1 >key && sed -i 's/{external: true, name: shop_key}/{file: key}/' stack.yml")
+        try hosts.must(1, deploy(1))
         #expect(try hosts.must(1, "conclave stack rm shop 2>&1").contains("Removing secret shop_key"))
 
         let literal =

@@ -50,13 +50,13 @@ import Testing
         #expect(try hosts.must(1, "conclave ps -q").isEmpty)
         #expect(try hosts.must(1, "conclave stack ls --format '{{.Name}} {{.State}}'") == "shop stopped\n")
         #expect(try hosts.must(1, "conclave service ls --format '{{.Replicas}}' | uniq") == "0/0 (stopped)\n")
-        try hosts.must(1, "conclave status --check")
+        try hosts.must(1, "\(backUpCluster) && conclave status --check")
         #expect(try hosts.run(1, "conclave service restart shop_db", input: nil).all.contains("stack start shop"))
         #expect(try hosts.must(1, "conclave service scale shop_db=1 2>&1").contains("scaled"))
         #expect(try hosts.must(1, "conclave service update --label-add a=b shop_db 2>&1").contains("is stopped"))
         #expect(try hosts.run(1, Self.deploy + " --dry-run", input: nil).all.contains("service shop_app: start"))
 
-        try hosts.must(1, "conclave stack start shop && conclave status --check")
+        try hosts.must(1, "conclave stack start shop && \(backUpCluster) && conclave status --check")
         #expect(try hosts.must(1, "conclave exec shop_app.1 cat /run/secrets/key").contains("key-1"))
         try hosts.must(1, "conclave stack restart shop && conclave service restart shop_app")
         let first = ["db began", "migrate migrated", "app began"]

@@ -55,6 +55,10 @@ final class WebTests {
         try cluster.waitRunning("m1", "web", 4)
     }
 
+    private func setRecoveryKey(on node: String) throws {
+        try cluster.must(node, "swarm", "recovery-key", "--save", cluster.base.path + "/recovery.key")
+    }
+
     private func backUp(on node: String) throws {
         try cluster.shell("umask 077; echo correct horse battery staple >passphrase")
         let folder = cluster.base.path
@@ -201,6 +205,7 @@ final class WebTests {
 
     @Test func `the page is live, light and dark, fits a phone, and loads nothing from elsewhere`() throws {
         try formCluster()
+        try setRecoveryKey(on: "m1")
         try startWeb()
         let browser = try Browser(in: cluster.base.path)
         defer { browser.close() }
@@ -311,7 +316,7 @@ final class WebTests {
             let line = "service create -d --name \(name) --replicas \(replicas) \(options)"
             try cluster.must("host1", arguments: line.components(separatedBy: " "))
         }
-        try backUp(on: "host1")
+        try setRecoveryKey(on: "host1")
         try startWeb(reading: monitor)
         let browser = try Browser(in: cluster.base.path)
         defer { browser.close() }
@@ -324,6 +329,8 @@ final class WebTests {
         try waitShown("12/12")
         try cluster.must("host1", "secret", "rotate", "--monitor", "1s", "session-key")
         try cluster.must("host1", "secret", "rotate", "--parallelism", "3", "--delay", "1h", "db-password")
+        try waitShown("v2 on 3/8 tasks")
+        try backUp(on: "host1")
         try waitShown("All is well", "12/12", "v2 on 3/8 tasks", "v2 completed")
 
         // The picture ends above the nodes, whose addresses are those of a test.

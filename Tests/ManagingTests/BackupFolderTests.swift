@@ -29,14 +29,59 @@ import Testing
 
     @discardableResult
     private func store(
-        _ seconds: UInt64, in folder: BackupFolder, for other: BackupRecipient? = nil
+        _ seconds: UInt64, in folder: BackupFolder, for other: BackupRecipient? = nil,
+        _ occasion: BackupFolder.Occasion = .scheduled
     ) throws -> BackupFolder.Stored {
         let recipient = other ?? recipient
         var generator = SecureGenerator()
         let writer = try BackupWriter(
             ReplicatedStore().snapshot(), head: BackupHead(), keys: ClusterKeyring(random: &generator), for: recipient,
             random: &generator)
-        return try folder.storeBackup(writer, taken: Timestamp(seconds: seconds), for: recipient)
+        return try folder.storeBackup(writer, taken: Timestamp(seconds: seconds), for: recipient, occasion)
+    }
+
+    @Test func `only the newest extra backup stays, and it neither replaces nor postpones a scheduled one`() throws {
+        let folder = folder(of: 1)
+        let scheduled = try store(1000, in: folder).name
+        try store(1100, in: folder, .extra)
+        let extra = try store(1200, in: folder, .extra).name
+        #expect(try linux.files.list(folder.path).sorted() == [scheduled, extra])
+        #expect(folder.timeUntilDue(of: .seconds(1000), for: recipient, at: Timestamp(seconds: 1300)) == .seconds(700))
+        #expect(folder.newestBackup(for: recipient, at: Timestamp(seconds: 1300)) == extra && folder.isOwn(extra))
+    }
+
+    @Test func `an automatic backup replaces one for another key, but none from before a restore`() throws {
+        var generator = SecureGenerator()
+        let other = BackupRecipient(AgreementKey(random: &generator).publicKey)
+        let before = try store(1000, in: folder(of: 2), .automatic)
+        let restored = folder(of: 1001)
+        try store(2000, in: restored, .automatic)
+        let last = try store(3000, in: restored, for: other, .automatic)
+        #expect(try linux.files.list(restored.path).sorted() == [before.name, last.name])
+        try restored.removeBackups()
+        #expect(try restored.otherBackups == [before.path] && linux.files.list(restored.path) == [before.name])
+    }
+
+    @Test func `in a shared folder, automatic backups leave the scheduled ones and each other alone`() throws {
+        var first = folder(of: 1, keep: 2)
+        var second = folder(of: 2)
+        first.peers = [MemberID(2)]
+        second.peers = [MemberID(1)]
+        var kept = try [store(1000, in: first), store(1100, in: first), store(1200, in: first, .extra)]
+        kept.append(try store(1300, in: second, .automatic))
+        try store(1400, in: first, .automatic)
+        let own = try store(1500, in: first, .automatic)
+        #expect(try linux.files.list(first.path) == kept.map(\.name) + [own.name])
+        #expect(first.newestBackup(for: recipient, at: Timestamp(seconds: 1600)) == kept[2].name)
+        try first.removeBackups()
+        #expect(try linux.files.list(first.path) == kept.map(\.name))
+    }
+
+    @Test func `an automatic backup does not hide that the schedule's disk is not mounted`() throws {
+        let folder = folder(of: 1)
+        try linux.files.remove(try store(1000, in: folder).path)
+        try store(1100, in: folder, .automatic)
+        #expect(throws: Failure.self) { try store(1200, in: folder) }
     }
 
     @Test func `a restored cluster keeps the lost cluster's backups`() throws {

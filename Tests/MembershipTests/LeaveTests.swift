@@ -17,6 +17,16 @@ import Testing
         #expect(leave.step(.asked(.lastManager, force: true)) == [.stopNode])
     }
 
+    @Test func `a manager that may be the last keeps values that exist nowhere else`() {
+        var leave = Leave(recovery: "recover")
+        let last = leave.step(.asked(.lastManager, force: true, losesValues: true))
+        #expect(refusal(last)?.advice.contains("--discard") == true)
+        _ = leave.step(.asked(.manager, force: true, losesValues: true))
+        #expect(refusal(leave.step(.resigned(noQuorum))) == refusal(last))
+        _ = leave.step(.asked(.manager, force: true, losesValues: true))
+        #expect(leave.step(.resigned(nil)) == [.stopNode])
+    }
+
     @Test func `a manager stops once the others have removed it, and meanwhile refuses a second request`() {
         var leave = Leave(recovery: "recover")
         #expect(leave.step(.asked(.manager, force: false)) == [.resign(within: .seconds(10))])

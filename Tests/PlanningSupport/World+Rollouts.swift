@@ -1,4 +1,5 @@
 import Bytes
+import Meanings
 import Model
 import Queries
 import Reporting
@@ -110,7 +111,8 @@ extension World {
     var problems: [Problem] {
         var seen = Observations()
         (seen.tasks, seen.ledger) = (reported, ledger)
-        return ProblemFinder(store, seen, at: now).problems
+        // This world has no backups, which `BackupProblemTests` is about.
+        return ProblemFinder(store, seen, at: now).problems.filter { $0.knownCode != .recoveryKeyMissing }
     }
 
     /// A node reports a fault, or none.

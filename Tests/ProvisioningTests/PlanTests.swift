@@ -20,6 +20,9 @@ private struct World {
     var rows: Set<String> = []
     var leader = "m1"
     var hasAutolock = false
+    var hasRecoveryKey = false
+    /// The cluster's feature level; 0: it is not reported.
+    var level = 0
     /// A package whose daemon does not start.
     var broken = "none"
     /// Facts that w1 adds to the true ones, and that replace them.
@@ -50,6 +53,7 @@ private struct World {
         let spare = managers.count { self[$0].isRunning } - managers.count / 2 - 1
         facts +=
             "\n" + #"leader={"Members":[\#(members.joined(separator: ","))],"SurvivableFailures":\#(spare),"#
+            + #""Level":\#(level),"HasRecoveryKey":\#(hasRecoveryKey),"#
             + #""Keys":{"Autolock":\#(hasAutolock)}}"#
             + "\nrows="
         facts += rows.sorted().map {
@@ -86,6 +90,7 @@ private struct World {
         case .upgrade(let host): install(host.name)
         case .found(let host): enter(host)
         case .lock: hasAutolock = true
+        case .setRecoveryKey: hasRecoveryKey = true
         case .join(let hosts, _): hosts.forEach(enter)
         case .leave(let host): (self[host.name].cluster, self[host.name].role) = ("", "none")
         case .changeNode(let words, _, _):
@@ -108,7 +113,7 @@ private struct World {
         case .install(let hosts), .join(let hosts, _), .stopped(_, let hosts):
             return "\(verb) " + hosts.map(\.name).joined(separator: ",")
         case .upgrade(let host), .start(let host), .unlock(let host), .lock(let host), .found(let host),
-            .leave(let host), .restart(let host):
+            .leave(let host), .restart(let host), .setRecoveryKey(let host):
             return "\(verb) \(host.name)"
         case .changeNode(let words, _, _): return "\(words[0]) \(words[words.count - 1].dropFirst(3))"
         case .wait(let text), .refuse(let text, _): return "\(verb) \(text)"
@@ -140,6 +145,14 @@ struct PlanTests {
         var world = try built()
         world.file.unlockKey = "/d/unlock.key"
         #expect(world.run(.up) == ["lock m1"] && world.run(.up) == [])
+    }
+
+    @Test func `a file with a recovery key has it set once, as soon as the cluster's level knows it`() throws {
+        var world = try built()
+        (world.file.recoveryKey, world.level) = ("/d/recovery.key", 13)
+        #expect(world.run(.up) == [])
+        world.level = 14
+        #expect(world.run(.up) == ["setRecoveryKey m1"] && world.run(.up) == [])
     }
 
     @Test func `another package is installed only by an upgrade, which takes the leader last`() throws {

@@ -51,7 +51,7 @@ import Wire
         "ConfigSpec": "keep templating | name labels",
         "Driver": "| name options", "RotationSpec": "schedule rollout | seeds hook_options members",
         "VersionChange":
-            "note expires recipe rollback version rollout force retire rotate checks retires_old trial | along next_rotation",
+            "note expires recipe rollback version rollout force retire rotate checks retires_old trial is_from_file | along next_rotation",
         "SourceVersion": "version previous attempt returning trial next templates named accepted | secret_id config_id",
         "AcceptedKeys": "coming former |",
         "NetworkSpec": "internal attachable options | name labels driver subnet",

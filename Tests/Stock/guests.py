@@ -106,7 +106,7 @@ class Guest:
             self._install()
         self.must(f"""
             systemctl start conclaved
-            conclave swarm leave --force || true
+            conclave swarm leave --force --discard || true
             rm -rf /srv/marks; install -d -m 777 /srv/marks
             conclave swarm init --advertise-addr {self.address}""")
         self.wait_for_runners()

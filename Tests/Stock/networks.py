@@ -36,7 +36,7 @@ def two_hosts(manager, worker):
     check_traffic(ways, "a reboot")
     manager.check("no path is a problem", "conclave status | grep -cE 'answer|get through|lead to'", "^0$", soon=True)
     for node in (worker, manager):
-        node.must("conclave swarm leave --force")
+        node.must("conclave swarm leave --force --discard")
         traces = "{ ip link; ip rule; nft list tables; iptables -S; } | grep -cE 'conclave|proto 73|mark 0x8'"
         node.check(f"{node.name}: leaving leaves no rule and no interface", traces, "^0$", soon=True)
 

@@ -30,6 +30,7 @@ private func options(_ words: String...) throws -> DaemonOptions {
     expected.listen = "127.0.0.1:17377"
     expected.advertise = "[::1]:17377"
     expected.stateDirectory = "/s"
+    expected.automaticBackupDirectory = "/s.backups"
     expected.runDirectory = "/r"
     expected.socket = "/c"
     expected.socketGroup = "ops"
@@ -49,9 +50,9 @@ func `an invalid command line is refused`(words: [String]) {
     #expect(throws: UsageError.self) { _ = try DaemonOptions.parse(words) }
 }
 
-@Test func `scheduled backups need a folder and a public key`() throws {
+@Test func `scheduled backups need a folder, and may have a public key`() throws {
     let key = "CNCLB-1-p-"
-    #expect(throws: UsageError.self) { _ = try options("--backup-dir", "/b") }
+    #expect(try options("--backup-dir", "/b").backups?.recipient == nil)
     #expect(throws: UsageError.self) { _ = try options("--backup-key", key) }
     #expect(throws: UsageError.self) { _ = try options("--backup-dir", "/b", "--backup-key", key) }
     var random = SecureGenerator(insecureSeed: 1)
@@ -65,6 +66,13 @@ func `an invalid command line is refused`(words: [String]) {
             _ = try DaemonOptions.parse(["--backup-dir", "/b", "--backup-key", BackupKey.text(of: real)] + wrong)
         }
     }
+}
+
+@Test func `a daemon with its own state directory keeps its automatic backup beside that`() throws {
+    #expect(try options().automaticBackupDirectory == "/var/backups/conclave")
+    #expect(try options("--state-dir", "/var/lib/conclave/").automaticBackupDirectory == "/var/backups/conclave")
+    #expect(try options("--state-dir", "/b/s/").automaticBackupDirectory == "/b/s.backups")
+    #expect(try options("--state-dir", "/b/s", "--automatic-backup-dir", "/c").automaticBackupDirectory == "/c")
 }
 
 @Test func `help fits eighty columns`() throws {

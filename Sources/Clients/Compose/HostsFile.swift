@@ -3,7 +3,7 @@ import Text
 /// The file of `cluster up`: the hosts of a cluster, and the package that they run.
 ///
 ///     package: conclave_0.12.0-1_amd64.deb
-///     unlock-key: unlock.key
+///     recovery-key: recovery.key
 ///     managers:
 ///       m1: 10.0.0.11
 ///       m2: { address: 10.0.0.12, ssh: admin@m2.example.org }
@@ -33,6 +33,8 @@ package struct HostsFile: Equatable, Sendable {
     package var packages: [Package] = []
     /// The file for `ssh -F`; `nil`: the user's own.
     package var sshConfig: String?
+    /// The file for the recovery key; `nil`: `cluster up` shows one on a terminal.
+    package var recoveryKey: String?
     /// The file for the unlock key; `nil`: the managers are not locked by `cluster up`.
     package var unlockKey: String?
     /// The hosts' names, by their lowercase form and by their address.
@@ -53,6 +55,7 @@ package struct HostsFile: Equatable, Sendable {
             if let path = Section.text(node, "package", report) { addPackage(located(path), node.mark, report) }
         }
         sshConfig = top.text("ssh-config").map(located)
+        recoveryKey = top.text("recovery-key").map(located)
         unlockKey = top.text("unlock-key").map(located)
         for role in ["managers", "workers"] { addHosts(role, &top) }
         top.reportUnknownKeys()

@@ -36,6 +36,7 @@ extension ClusterStatus {
             "RecoveringThrough": JSON(recoveringThrough.rawValue), "Full": .bool(full),
             "Backups": (backups ?? BackupRecord()).dockerJSON, "Careful": careful.dockerJSON,
             "Keys": (keys ?? KeyStatus()).dockerJSON, "Warnings": warnings.dockerJSON, "Locked": .bool(locked),
+            "RecoveryKeySince": (recoveryKey?.since ?? .zero).dockerJSON, "HasRecoveryKey": .bool(recoveryKey != nil),
             "Level": JSON(level), "Audit": (audit ?? AuditHead()).dockerJSON, "Swarm": swarmInfo,
             "Problems": .array(problems.map(\.dockerJSON)), "OmittedProblems": JSON(omittedProblems),
             "AddressPools": .array((settings?.effectiveAddressPools ?? []).map { JSON("\($0)") }),
@@ -89,6 +90,17 @@ extension BackupRecord {
             "RehearsedAt": rehearsed.dockerJSON, "RehearsedIndex": JSON(rehearsedIndex.rawValue),
             "RestorableAsOf": restorable.dockerJSON,
             "FailedAt": failed.dockerJSON, "Failure": .string(failure),
+            "Automatic": .array(automatic.map(\.dockerJSON)),
+        ]
+    }
+}
+
+extension AutomaticBackup {
+    package var dockerJSON: JSON {
+        [
+            "Member": JSON(member.rawValue), "Path": .string(path), "TakenAt": taken.dockerJSON,
+            "Index": JSON(index.rawValue), "Failure": .string(failure), "Others": .array(others.map(JSON.string)),
+            "HasKeyFile": .bool(hasKeyFile),
         ]
     }
 }

@@ -1,4 +1,5 @@
 import HostChecks
+import Model
 import Text
 
 /// What is installed and running on a host, as far as `HostState.script` has found.
@@ -67,6 +68,10 @@ package struct HostState: Equatable, Sendable {
     var cluster: String { text("Cluster") }
     var isManager: Bool { text("Role") == "manager" }
     var isLocked: Bool { status?["Locked"]?.bool == true }
+    /// `false` also if the cluster's level or this manager's version knows none.
+    var lacksRecoveryKey: Bool {
+        leaderStatus?["HasRecoveryKey"]?.bool == false && level == Int64(FeatureLevel.own)
+    }
     package var hasAutolock: Bool { leaderStatus?["Keys"]?["Autolock"]?.bool == true }
     /// A worker that waits for its upgrade may be too old to tell. Then its row in the node table decides alone.
     var hasSession: Bool { status?["HasSession"]?.bool ?? Release.isRefused(release) }

@@ -7,7 +7,7 @@ import Text
 /// simply run again, and a run that finds nothing to do changes nothing. Only the file's managers are believed about
 /// the cluster, and get its unlock key: a worker may have been taken over, and say anything.
 ///
-///     install ──▶ start ──▶ unlock ──▶ found ──▶ join ──▶ change roles ──▶ wait until healthy ──▶ lock, done
+///     install ──▶ start ──▶ unlock ──▶ found ──▶ join ──▶ change roles ──▶ wait until healthy ──▶ keys, done
 ///                   ▲                                                            │
 ///                   └───────────── upgrade one host, the leader last ◀───────────┘
 ///
@@ -41,6 +41,7 @@ package struct Plan {
         /// Restarts a manager, so that it forgets a `hold-level` that is no longer in its settings.
         case restart(Host)
         case unlock(Host)
+        case setRecoveryKey(Host)
         /// Turns autolock on, and saves the key.
         case lock(Host)
         case found(Host)
@@ -88,7 +89,7 @@ package struct Plan {
             return .refuse("host \(host.name) \(why)", advice: "correct the hosts file")
         }
         switch goal {
-        case .up: return dueUpgrade ?? buildCluster() ?? lockManagers() ?? .done
+        case .up: return dueUpgrade ?? buildCluster() ?? setRecoveryKey() ?? lockManagers() ?? .done
         case .upgrade(let isForced): return upgradeHosts(isForced: isForced)
         case .remove(let name, let isForced): return removeNode(name, isForced: isForced)
         }
@@ -156,6 +157,11 @@ extension Plan {
         }
         guard let (manager, view) = manager() else { return Self.awaitLeader }
         return addNodes(manager, view) ?? changeRoles(manager, view) ?? healthObstacle(view).map(Action.wait)
+    }
+
+    private func setRecoveryKey() -> Action? {
+        guard file.recoveryKey != nil, let (manager, view) = manager(), view.lacksRecoveryKey else { return nil }
+        return .setRecoveryKey(manager)
     }
 
     private func lockManagers() -> Action? {

@@ -346,8 +346,15 @@ extension Daemon {
         guard node != nil else {
             return done(.failure(Failure(.denied, "This node is not part of a swarm").because(.notInCluster)))
         }
-        let role: Leave.NodeRole = servingManager.map { $0.isLastManager ? .lastManager : .manager } ?? .worker
-        stepLeave(.asked(role, force: requested.force), done)
+        guard let manager = servingManager else { return stepLeave(.asked(.worker, force: requested.force), done) }
+        manager.backUpOnlyCopies { [weak self] in
+            guard let self, case .inside = phase, servingManager === manager else {
+                return done(.failure(Failure(.unavailable, "this node has changed meanwhile", try: "again")))
+            }
+            let role: Leave.NodeRole = manager.isLastManager ? .lastManager : .manager
+            stepLeave(
+                .asked(role, force: requested.force, losesValues: manager.hasOnlyCopy && !requested.discards), done)
+        }
     }
 
     private func stepLeave(_ event: Leave.Event, _ done: @escaping (Result<Reply, Failure>) -> Void) {
@@ -356,6 +363,7 @@ extension Daemon {
             switch effect {
             case .resign(let limit):
                 node.manager?.submitRequest(.leaveCluster(LeaveCluster()), within: limit) { [weak self] in
+                    if $0 == nil { node.manager?.handOverAutomaticBackup() }
                     self?.stepLeave(.resigned($0), done)
                 }
             case .warnOfQuorum(let why):

@@ -110,6 +110,7 @@ extension Daemon {
         let kinds = keyring.wantedSlots.map(\.kind)
         var lock = NodeLock { $0.isLocked = !kinds.isEmpty }
         guard lock.isLocked else { return lock }
+        lock.recoveryKey = kinds.contains(.recovery)
         lock.passphrase = kinds.contains(.passphrase)
         lock.peers = kinds.contains(.peers)
         // Either may also hold the unlock key or the passphrase, which need no slot of their own.

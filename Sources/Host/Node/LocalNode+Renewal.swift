@@ -116,6 +116,7 @@ extension LocalNode {
     private func stopFormerManager(_ former: Manager) {
         roleChange = .stopping(then: nil)
         manager = nil
+        former.handOverAutomaticBackup()
         former.stopManager { [self] in
             guard case .stopping(let then) = roleChange else { preconditionFailure("a role change is out of step") }
             withExtendedLifetime(former) { roleChange = .none }

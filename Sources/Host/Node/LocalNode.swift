@@ -24,8 +24,10 @@ package struct NodeParts {
     package var logger: Logger
     package var agentOptions: AgentDriver.Options
     package var version: String
-    /// `nil`: this node stores no automatic backups.
+    /// `nil`: this node has no schedule of backups.
     package var backups: BackupPlan?
+    /// Where a manager keeps its automatic backup; `nil`: it keeps none.
+    package var automaticBackupDirectory: String?
     package var logSizes = LogSizes()
     /// `nil`: every hook fails.
     package var hooks: (any Hooks)?
@@ -134,6 +136,7 @@ final class LocalNode {
             environment: parts.environment, logger: parts.logger, holder: holder, stateDirectory: state.path,
             links: links, version: parts.version, sizes: parts.logSizes, backups: parts.backups)
         manager.host = self
+        parts.automaticBackupDirectory.map(manager.keepAutomaticBackups)
         manager.hooks = parts.hooks
         manager.images = parts.runners.containerEngine?.images
         return manager

@@ -42,7 +42,7 @@ package final class Recovery {
 
     /// Takes the lock of a manager's state directory `path`.
     ///
-    /// - Parameter unlock: the unlock key, the passphrase or the unlock file's content, if the manager is locked.
+    /// - Parameter unlock: the recovery key, the unlock key, the passphrase or the unlock file's content, if the manager is locked.
     /// - Throws: `Failure`: `conflict` while a daemon runs on it.
     package init(_ environment: any Environment, state path: String, unlock: SecretBox? = nil) throws(Failure) {
         self.environment = environment
@@ -65,7 +65,9 @@ package final class Recovery {
         let loaded: (NodeIdentity, Keyring)?
         do throws(Failure) { loaded = try state.loadNode() } catch  where error.code == .locked {
             guard let unlock else {
-                throw Failure(.locked, "the manager is locked", try: "--unlock-file with its unlock key or passphrase")
+                throw Failure(
+                    .locked, "the manager is locked",
+                    try: "--unlock-file with its recovery key, unlock key or passphrase")
             }
             loaded = try state.loadNode(slotKey: try KeySlot.findKey(for: unlock, among: try state.readLock().slots))
         }

@@ -1,6 +1,7 @@
 import Applying
 import Bytes
 import Cryptography
+import KeyManagement
 import Managing
 import Meanings
 import Membership
@@ -31,6 +32,8 @@ final class Restoring {
     private let channel: ChannelEnd
     private let stream: UInt32
     private let reader: BackupReader
+    /// The public half of the key that opens the backup.
+    private let publicKey: Bytes
     private let newNode: NewNode
     private let environment: any Environment
     private let worker: any SerialWorker
@@ -52,7 +55,9 @@ final class Restoring {
         self.newNode = newNode
         self.environment = environment
         self.done = done
-        reader = BackupReader(opening: AgreementKey(secret: key))
+        let opener = AgreementKey(secret: key)
+        publicKey = opener.publicKey.bytes
+        reader = BackupReader(opening: opener)
         worker = environment.work.makeSerial("restore", bound: Self.maxPortions + 1)
         heardAt = environment.time.now
         watchSilence()
@@ -101,6 +106,7 @@ final class Restoring {
     private func finishReading() {
         let reader = reader
         let newNode = newNode
+        let publicKey = publicKey
         let files = environment.files
         let now = environment.time.wallClock
         let generator = environment.makeGenerator()
@@ -109,7 +115,7 @@ final class Restoring {
                 do throws(Failure) {
                     let backup: Backup
                     do throws(BackupError) { backup = try reader.finish() } catch { throw Failure(error, "the backup") }
-                    return .success(try Self.createCluster(backup, newNode, files, now, generator))
+                    return .success(try Self.createCluster(backup, openedBy: publicKey, newNode, files, now, generator))
                 } catch {
                     return .failure(error)
                 }
@@ -119,19 +125,21 @@ final class Restoring {
 
     /// Generates the new manager and writes its log; neither counts until the state directory has its identity.
     private static func createCluster(
-        _ backup: consuming Backup, _ newNode: NewNode, _ files: any Files, _ now: Timestamp,
+        _ backup: consuming Backup, openedBy key: Bytes, _ newNode: NewNode, _ files: any Files, _ now: Timestamp,
         _ generator: SecureGenerator
     ) throws(Failure) -> (NodeIdentity, Keyring) {
         guard backup.keys.canFound(backup.store.cluster) else {
             throw Failure(.integrity, "the backup lacks some of the cluster's keys")
         }
         var generator = generator
-        let (identity, keyring) = ClusterBootstrap.recreateCluster(
+        var (identity, keyring) = ClusterBootstrap.recreateCluster(
             backup.store, cluster: backup.keys, name: newNode.name, address: newNode.address, at: now, from: &generator)
         var store = backup.store
         let head = backup.head
         _ = consume backup
-        store.forceNewCluster(with: identity.row(keyring, availability: newNode.availability), from: head, at: now)
+        store.forceNewCluster(
+            with: identity.row(keyring, availability: newNode.availability), from: head, openedBy: key, at: now)
+        keyring.adoptLock(store.cluster?.lock)
         try identity.writeLog(store, keyring, files, newNode.state, generator)
         return (identity, keyring)
     }

@@ -1,6 +1,7 @@
 import Bytes
 import Cryptography
 import Glibc
+import Managing
 import Meanings
 import Model
 import Platform
@@ -355,7 +356,9 @@ final class StateDirectory {
         for name in try files.list(path) where name.hasPrefix("keyring") || name.hasPrefix("unlock") {
             try KeyringFile.destroy(pathOf(name), files)
         }
-        if try files.status(pathOfCopy("identity")) != nil { try files.remove(pathOfCopy("identity")) }
+        for file in [pathOfCopy("identity"), pathOf(AutomaticBackups.markName)] where try files.status(file) != nil {
+            try files.remove(file)
+        }
         for folder in Self.folders where try files.status(pathOf(folder)) != nil {
             try files.removeTree(pathOf(folder))
         }

@@ -57,6 +57,8 @@ enum CommandRules {
             return try NotificationRules.askForNotificationTest(&tx)
         case .changeCluster(let command) where command.concernsMove && !tx.earlier.lacksSwarmMoves:
             return try SwarmMoveRules.noteSwarmMove(command, &tx)
+        case .changeCluster(let command) where command.recoveryKey != nil && !tx.earlier.lacksRecoveryKey:
+            return try RecoveryKeyRules.setRecoveryKey(command.recoveryKey ?? RecoveryKey(), &tx)
         case .noteNotifications(let command): return NotificationRules.recordNotifications(command, &tx)
         case .resetTimes(let command): return RotationRules.resetTimes(command, &tx)
         case .changeCluster(let command): return try ClusterSettingsRules.changeCluster(command, &tx)

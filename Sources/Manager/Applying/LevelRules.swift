@@ -34,6 +34,7 @@ enum LevelRules {
             EarlierObjectRules.recordFaults(&tx)
             EarlierObjectRules.raiseFirstLevels(to: command.level, &tx)
         }
+        if ends(\.lacksRecoveryKey) { BackupRules.assumeStoredElsewhere(&tx) }
         if ends(\.endsLoginsUnasked) { SavedLoginRules.doubtStoppedClients(&tx) }
         return tx.success(cluster.id)
     }

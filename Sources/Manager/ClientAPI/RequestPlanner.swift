@@ -86,7 +86,9 @@ extension RequestPlanner {
             return try plan(Request { $0.operation = preview.operations.first }, generator: &generator)
         case .deleteSecret(let delete):
             var command = RemoveSecret()
-            command.id = try store.findSecret(delete.reference).id
+            let secret = try store.findSecret(delete.reference)
+            if !delete.force { try store.stackData.checkRemoval(of: secret) }
+            command.id = secret.id
             command.force = delete.force
             return Planned(command: .removeSecret(command))
         case .putConfig(let put):

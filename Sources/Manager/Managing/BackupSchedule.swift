@@ -5,15 +5,16 @@ import Queries
 import Storage
 import Store
 
-/// A manager's automatic backups, from the daemon's flags: where, how often, and for which recipient.
+/// A manager's scheduled backups, from the daemon's flags: where, how often, and for which recipient.
 package struct BackupPlan: Equatable, Sendable {
     package var directory: String
     package var every: Duration
-    package var recipient: BackupRecipient
+    /// `nil`: the cluster's recovery key.
+    package var recipient: BackupRecipient?
     /// How many backups are kept, at least 1.
     package var keep: Int
 
-    package init(directory: String, every: Duration, recipient: BackupRecipient, keep: Int) {
+    package init(directory: String, every: Duration, recipient: BackupRecipient?, keep: Int) {
         self.directory = directory
         self.every = every
         self.recipient = recipient
@@ -34,6 +35,12 @@ final class BackupSchedule {
     private var coverage = BackupCoverage()
     /// The keys that were in use when the timetable was last notified.
     private var keys: BackupCoverage.Keys
+    /// The recipient when the timetable was last notified.
+    private var notedRecipient: BackupRecipient?
+    /// Whether the backup that is due comes before its time, because of a change.
+    private var isExtra = false
+    /// Extra backups take at most a tenth of the time.
+    private var nextExtra = Moment.zero
     private let effects = EffectQueue<BackupTimetable.Effect>()
     /// `nil` before the start and after the stop.
     private var alarm: Alarm?
@@ -70,7 +77,8 @@ final class BackupSchedule {
     }
 
     func storeChanged() {
-        guard keys.areOutdated(in: manager.store) else { return }
+        guard keys.areOutdated(in: manager.store) || notedRecipient != recipient else { return }
+        notedRecipient = recipient
         keys = BackupCoverage.Keys(manager.store)
         stepTimetable(.outdated)
     }
@@ -94,27 +102,27 @@ final class BackupSchedule {
         }
     }
 
-    private var folder: BackupFolder {
-        BackupFolder(
-            files: manager.environment.files, path: plan.directory, keep: plan.keep,
-            cluster: "conclave-\(manager.identity.clusterID.short)", member: manager.identity.member,
-            memory: "\(manager.stateDirectory)/backups")
-    }
+    private var folder: BackupFolder { BackupFolder(manager, path: plan.directory, keep: plan.keep) }
+    private var recipient: BackupRecipient? { plan.recipient ?? manager.store.recoveryKey.map(BackupRecipient.init) }
 
     private func checkFolder() {
         let folder = folder
-        let plan = plan
+        let every = plan.every
         let now = manager.environment.time.wallClock
+        guard let recipient else { return stepTimetable(.dueIn(.zero)) }
         let look = { @Sendable in
             (
-                left: folder.timeUntilDue(of: plan.every, for: plan.recipient, at: now),
-                newest: folder.newestBackup(for: plan.recipient, at: now), known: folder.recallKnown()
+                left: folder.timeUntilDue(of: every, for: recipient, at: now),
+                newest: folder.newestBackup(for: recipient, at: now), known: folder.recallKnown()
             )
         }
         worker.submit(look) { [weak self] found in
             guard let self, alarm != nil else { return }
             if coverage.known == nil { coverage.known = found.known }
-            stepTimetable(.dueIn(min(found.left, found.newest.flatMap(timeUntilKeysAreDue) ?? found.left)))
+            isExtra = found.left > .zero
+            let pause = nextExtra > manager.now ? nextExtra - manager.now : .zero
+            let untilExtra = found.newest.flatMap(timeUntilKeysAreDue).map { max($0, pause) }
+            stepTimetable(.dueIn(min(found.left, untilExtra ?? found.left)))
         }
     }
 
@@ -133,47 +141,42 @@ final class BackupSchedule {
         guard alarm != nil else { return }
         do throws(Failure) {
             _ = try result.get()
-            // Incomplete backups would push out the complete ones.
-            guard manager.store.skippedSavingItems(manager.environment.quarantine).isEmpty else {
-                throw Failure(.unavailable, "this manager skips part of the state after repeated crashes")
+            guard let recipient else {
+                throw Failure(
+                    .conflict, "there is neither a backup-key nor a recovery key; conclave swarm recovery-key makes one"
+                )
             }
-            let source = try BackupSource(manager)
+            let source = try BackupSource(whole: manager)
             stepTimetable(.stateRead)
-            storeBackup(source)
+            storeBackup(source, for: recipient)
         } catch {
             stepTimetable(.stateUnreadable(error.message))
         }
     }
 
-    private func storeBackup(_ source: BackupSource) {
+    private func storeBackup(_ source: BackupSource, for recipient: BackupRecipient) {
         let folder = folder
-        let recipient = plan.recipient
+        let state = manager.stateDirectory
+        let occasion: BackupFolder.Occasion = isExtra ? .extra : .scheduled
         let generator = manager.environment.makeGenerator()
         let keys = BackupCoverage.Keys(manager.store)
-        worker.submit(
-            { () -> Result<BackupFolder.Stored, Failure> in
-                do throws(Failure) {
-                    let writer: BackupWriter
-                    do throws(BackupError) { writer = try source.makeWriter(for: recipient, generator) } catch {
-                        throw Failure(error, "--backup-key")
-                    }
-                    let stored = try folder.storeBackup(writer, taken: source.head.taken, for: recipient)
-                    folder.rememberKnown(BackupCoverage.Known(name: stored.name, keys: keys))
-                    return .success(stored)
-                } catch {
-                    return .failure(error)
-                }
-            },
-            done: { [weak self] result in
-                guard let self, alarm != nil else { return }
-                switch result {
-                case .failure(let failure): stepTimetable(.failed(failure.why.isEmpty ? failure.message : failure.why))
-                case .success(let stored):
-                    manager.logger.info("backup stored", ["file": stored.path, "index": "\(source.head.index)"])
-                    if let why = stored.surplus { manager.logger.warning("an old backup can't be removed: \(why)") }
-                    coverage.known = BackupCoverage.Known(name: stored.name, keys: keys)
-                    stepTimetable(.stored(index: source.head.index))
-                }
-            })
+        let begun = manager.now
+        let store = { @Sendable in
+            let result = folder.storeBackup(of: source, for: recipient, occasion, generator)
+            if case .success(let stored) = result { folder.rememberKnown(.init(name: stored.name, keys: keys)) }
+            return (result, folder.isBeside(state))
+        }
+        worker.submit(store) { [weak self] result, isBesideState in
+            guard let self, alarm != nil else { return }
+            nextExtra = manager.now + (manager.now - begun) * AutomaticBackupPacer.restFactor
+            switch result {
+            case .failure(let failure): stepTimetable(.failed(failure.why.isEmpty ? failure.message : failure.why))
+            case .success(let stored):
+                manager.logger.info("backup stored", ["file": stored.path, "index": "\(source.head.index)"])
+                if let why = stored.surplus { manager.logger.warning("an old backup can't be removed: \(why)") }
+                coverage.known = BackupCoverage.Known(name: stored.name, keys: keys)
+                stepTimetable(.stored(index: source.head.index, through: source.through, isBesideState: isBesideState))
+            }
+        }
     }
 }

@@ -12,6 +12,8 @@ import Wire
 /// The contents of a backup: the store at one index, captured at once, and the cluster's keys.
 struct BackupSource: Sendable {
     let head: BackupHead
+    /// The time of the store's last entry.
+    let through: Timestamp
     /// Names the services that a manager in safe mode leaves out; empty: none.
     let warning: String
     private let saved: SavedStore
@@ -35,10 +37,19 @@ struct BackupSource: Sendable {
         head.index = manager.store.index
         head.version = manager.version
         self.head = head
+        through = manager.store.time
         self.keys = cluster.keyState == nil ? keys : keys.keeping(cluster.neededKeys)
         saved = manager.store.snapshot(manager.environment.quarantine)
         let names = saved.omitted.compactMap { manager.store.service($0)?.name }.joined(separator: ", ")
         warning = names.isEmpty ? "" : "this backup lacks the services that the manager crashed on: \(names)"
+    }
+
+    /// For a backup that replaces earlier ones, which an incomplete one must not.
+    init(whole manager: Manager) throws(Failure) {
+        guard manager.store.skippedSavingItems(manager.environment.quarantine).isEmpty else {
+            throw Failure(.unavailable, "this manager skips part of the state after repeated crashes")
+        }
+        try self.init(manager)
     }
 
     /// Called off the loop.
@@ -149,6 +160,7 @@ private final class BackupSender {
                 case .success(nil):
                     let reply = Reply {
                         $0.index = source.head.index
+                        $0.through = source.through
                         $0.warning = source.warning
                     }
                     channelEnd.sendReply(reply, stream: stream)

@@ -168,6 +168,8 @@ extension Manager {
         status.insecureRegistries = insecureRegistries
 
         status.backups = store.cluster?.backups
+        status.backups?.automatic = store.automaticBackups
+        status.recoveryKey = store.recoveryKey
 
         status.level = store.cluster == nil ? 0 : store.level
         status.audit = store.auditHead

@@ -91,6 +91,7 @@ package final class Manager {
     /// The number of backups being sent to clients.
     var backupsUnderWay = 0
     private var schedule: BackupSchedule?
+    var automaticBackups: AutomaticBackups?
     /// The channel on which this node's own agent last spoke.
     var ownAgentChannel: ChannelEnd?
     /// The commitment that came with the last keys from a leader, once they are on disk.
@@ -118,7 +119,7 @@ package final class Manager {
 
     /// Recovers the member from the state directory.
     ///
-    /// - Parameter backups: `nil`: this manager stores no automatic backups.
+    /// - Parameter backups: `nil`: this manager has no schedule of backups.
     /// - Throws: `Failure` of code `integrity` for a keyring or a log that can't be used.
     package init(
         environment: any Environment, logger: Logger, holder: KeyHolder, stateDirectory: String,
@@ -186,6 +187,7 @@ package final class Manager {
     package func stopManager(_ done: @escaping () -> Void) {
         isStopped = true
         schedule?.stopSchedule()
+        automaticBackups?.stopBackups()
         stopLeading()
         member.stopMember(done)
         stepRequests(.stopping)
@@ -213,6 +215,7 @@ package final class Manager {
         leadership?.tickDuties()
         watchForLeader()
         schedule?.noticeClockJump()
+        automaticBackups?.tickBackups()
         visits.tickVisits()
         zoneFiles.tickZones(at: now, logger: logger)
         stepRequests(.tick)
@@ -339,6 +342,7 @@ extension Manager: MemberEvents {
         stepEventLogger(.applied(applied))
         leadership?.storeChanged(applied.changes)
         schedule?.storeChanged()
+        automaticBackups?.storeChanged(applied.changes)
         purgeAlarm.awaitEndOfTurn()
         leadIfReady()
         visits.storeChanged()
@@ -351,6 +355,7 @@ extension Manager: MemberEvents {
         visits.recheckVisits()
         rememberManagers()
         schedule?.storeChanged()
+        automaticBackups?.storeChanged(nil)
         stepWatchers(.storeChanged)
     }
 

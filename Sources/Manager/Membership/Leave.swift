@@ -11,7 +11,8 @@ package struct Leave {
     }
 
     package enum Event {
-        case asked(NodeRole, force: Bool)
+        /// `losesValues`: the manager's state has values that exist nowhere else, and the user has not given them up.
+        case asked(NodeRole, force: Bool, losesValues: Bool = false)
         /// The answer to `resign`; `nil`: the others have removed this manager.
         case resigned(Failure?)
     }
@@ -29,7 +30,7 @@ package struct Leave {
 
     private enum State {
         case staying
-        case resigning(force: Bool)
+        case resigning(force: Bool, losesValues: Bool)
     }
 
     /// How long a leaving manager waits for the others to remove it from the quorum.
@@ -48,16 +49,20 @@ package struct Leave {
     /// Takes one event and returns what the driver must do, in order.
     package mutating func step(_ event: Event) -> [Effect] {
         switch (state, event) {
-        case (.staying, .asked(.worker, _)), (.staying, .asked(.lastManager, force: true)): return [.stopNode]
-        case (.staying, .asked(.lastManager, force: false)): return [.refuse(Self.lastManagerRefusal)]
-        case (.staying, .asked(.manager, let force)):
-            state = .resigning(force: force)
+        case (.staying, .asked(.worker, _, _)): return [.stopNode]
+        case (.staying, .asked(.lastManager, force: true, let losesValues)):
+            return losesValues ? [.refuse(Self.onlyCopyRefusal)] : [.stopNode]
+        case (.staying, .asked(.lastManager, force: false, _)): return [.refuse(Self.lastManagerRefusal)]
+        case (.staying, .asked(.manager, let force, let losesValues)):
+            state = .resigning(force: force, losesValues: losesValues)
             return [.resign(within: force ? Self.forcedTimeout : Self.timeout)]
         case (.resigning, .asked): return [.refuse(Failure(.conflict, "This node is leaving its swarm already"))]
-        case (.resigning(let force), .resigned(let failure)):
+        case (.resigning(let force, let losesValues), .resigned(let failure)):
             state = .staying
             guard let failure else { return [.stopNode] }
-            return force ? [.warnOfQuorum(failure.message), .stopNode] : [.refuse(unsafeRefusal(failure))]
+            guard force else { return [.refuse(unsafeRefusal(failure))] }
+            // The others may be lost for good, so this manager counts as the last.
+            return losesValues ? [.refuse(Self.onlyCopyRefusal)] : [.warnOfQuorum(failure.message), .stopNode]
         case (.staying, .resigned): preconditionFailure("a leave's driver is out of step")
         }
     }
@@ -68,6 +73,15 @@ package struct Leave {
             "You are attempting to leave the swarm on a node that is participating as a manager. Removing the last "
                 + "manager erases all current state of the swarm. Use `--force` to ignore this message."
         ).because(.lastManager)
+    }
+
+    private static var onlyCopyRefusal: Failure {
+        Failure(
+            .conflict, "this manager has not left, since its state may have the only copy of some values",
+            why: "the cluster has generated or taken over values, or has data keys, that no backup is known to have",
+            try:
+                "conclave backup create FILE, then this command again. Without a leader, that needs --stale, and is not "
+                + "recorded. Once the values are safe, or to give them up: conclave swarm leave --force --discard")
     }
 
     private func unsafeRefusal(_ failure: Failure) -> Failure {

@@ -37,16 +37,30 @@ package struct LeftoverFinder {
     }
 
     /// The leaver's leftovers, in the order in which they must be dealt with: specs, drivers and configs, then tasks,
-    /// then secrets. Each of the three lists ends at about `limit`.
+    /// then the recovery key and secrets. Each list ends at about `limit`.
     package func leftovers(of leaver: Leaver, atMost limit: Int) -> [Leftover] {
         let parts = [
             leaver.removals.flatMap { $0.changes(atMost: limit) }, leaver.removals.flatMap { $0.tasks(atMost: limit) },
-            secrets(knownBy: leaver.removals, atMost: limit),
+            recoveryKey(knownBy: leaver.removals), secrets(knownBy: leaver.removals, atMost: limit),
         ]
         var seen: Set<[String]> = []
         return parts.flatMap { $0.sorted { ($1.kind, $0.name) < ($0.kind, $1.name) } }.filter {
             seen.insert([$0.kind, $0.name]).inserted
         }
+    }
+
+    /// An administrator may have been shown the recovery key, or may have set one of their own.
+    private func recoveryKey(knownBy removals: [Removal]) -> [Leftover] {
+        guard let key = store.recoveryKey, let user = removals.last?.user,
+            !user.permits(at: store.time).contains(where: { $0.role == .admin }),
+            removals.contains(where: { $0.permit.role == .admin && key.since <= $0.permit.expires })
+        else { return [] }
+        return [
+            Leftover {
+                $0.kind = "key"
+                $0.name = "the recovery key"
+            }
+        ]
     }
 
     /// Asks `Readers` about a copy of the user that has only the removed permits.

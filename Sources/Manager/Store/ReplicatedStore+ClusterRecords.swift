@@ -30,6 +30,16 @@ extension ReplicatedStore {
         }
     }
 
+    package var recoveryKey: RecoveryKey? { cluster?.lock?.recoveryKey }
+
+    /// Whether the cluster's level knows recovery keys, and records where backups are stored.
+    package var knowsRecoveryKeys: Bool { !earlier.lacksRecoveryKey }
+
+    /// The reports of the present managers about their automatic backups.
+    package var automaticBackups: [AutomaticBackup] {
+        (cluster?.backups?.automatic ?? []).filter { node(of: $0.member) != nil }
+    }
+
     /// Whether the last stored backup lacks the keys that the cluster's workers connect with.
     package var isLastBackupOutdated: Bool {
         isLastBackup(before: keyState?.turned) && indexes.nodes.workerRows > 0

@@ -49,6 +49,7 @@ struct DaemonOptions: Equatable, Sendable {
     var heldLevel = FeatureLevel.own
     /// The schedule for a manager's backups; `nil`: no scheduled backups.
     var backups: BackupPlan?
+    var automaticBackupDirectory = "/var/backups/conclave"
     /// Managers' addresses that the cluster does not know yet.
     var peers: [Peer] = []
     /// A file whose content unlocks this manager; empty: none.
@@ -191,11 +192,16 @@ extension DaemonOptions {
             .choice(
                 "log-format", nil, LogFormat.allCases.map(\.rawValue),
                 "Format of log lines; by default journal under systemd, otherwise text"),
+            .text(
+                "automatic-backup-dir", nil, "path",
+                "Directory for a manager's automatic backup; by default \(standard.automaticBackupDirectory), or with "
+                    + "another --state-dir, that path with the ending .backups"),
             .text("backup-dir", nil, "path", "Directory for a manager's scheduled backups"),
             .text("backup-every", nil, "duration", "Time between scheduled backups", defaultValue: "24h"),
             .text(
                 "backup-key", nil, "key",
-                "Public key with which scheduled backups are encrypted; see conclave backup keygen"),
+                "Public key with which scheduled backups are encrypted, instead of the recovery key; see conclave backup keygen"
+            ),
             .number("backup-keep", nil, "Number of scheduled backups to keep", defaultValue: "7"),
             .number("hold-level", nil, "Keep the cluster at this feature level, so that an upgrade can be undone"),
         ])
@@ -260,6 +266,13 @@ extension DaemonOptions {
         logLevel = parsed.text("log-level").flatMap(LogLevel.init) ?? logLevel
         logFormat = parsed.text("log-format").flatMap(LogFormat.init)
         backups = try Self.backups(parsed)
+        if parsed.isGiven("automatic-backup-dir") {
+            automaticBackupDirectory = try Self.path(parsed, "automatic-backup-dir")
+        } else if case let state = "/" + stateDirectory.split(separator: "/").joined(separator: "/"),
+            state != DaemonOptions().stateDirectory
+        {
+            automaticBackupDirectory = state + ".backups"
+        }
         hooks.folder = try Self.path(parsed, "hook-dir")
         hookUser = parsed.text("hook-user") ?? ""
         let limit = parsed.text("hook-timeout") ?? ""
@@ -296,12 +309,10 @@ extension DaemonOptions {
             }
             return nil
         }
-        guard let text = parsed.text("backup-key") else {
-            throw parsed.failure(
-                "--backup-dir needs --backup-key", at: "backup-dir", try: "conclave backup keygen FILE prints one")
-        }
-        let recipient: BackupRecipient
-        do throws(BackupError) { recipient = BackupRecipient(try BackupKey.readPublic(text)) } catch {
+        var recipient: BackupRecipient?
+        do throws(BackupError) {
+            if let text = parsed.text("backup-key") { recipient = BackupRecipient(try BackupKey.readPublic(text)) }
+        } catch {
             // The argument is not shown: it may be the private key.
             throw parsed.failure(
                 "invalid argument for \"--backup-key\" flag: \(Failure(error, "").why)", at: "backup-key")

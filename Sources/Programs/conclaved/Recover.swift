@@ -36,7 +36,8 @@ enum Recover {
             .text(
                 "state-dir", nil, "path", "Directory for the node's state", defaultValue: DaemonOptions().stateDirectory
             ),
-            .text("unlock-file", nil, "path", "File with the unlock key or passphrase of a locked manager"),
+            .text(
+                "unlock-file", nil, "path", "File with the recovery key, unlock key or passphrase of a locked manager"),
             .boolean("yes", "y", "Do not ask for confirmation"), DaemonOptions.settings.fileFlag,
         ],
         action: .tool { parsed throws(Failure) in

@@ -227,6 +227,7 @@ final class Running {
             environment: environment,
             runners: addingGateways(to: [runner, engine]) + [grants], taskFiles: grants.taskFiles,
             logger: logger, agentOptions: agent, version: programVersion, backups: options.backups)
+        parts.automaticBackupDirectory = options.automaticBackupDirectory
         let networks = LinuxNetworks(
             networkSupport, containers: engine, driverUser: hookUser.uid, version: programVersion, host: environment)
         parts.hooks = DriverAndHookRunner(

@@ -19,6 +19,8 @@ package struct SlotKind: WireEnum {
     package static let peers = SlotKind(rawValue: 4)
     /// The output of this daemon's unlock command.
     package static let command = SlotKind(rawValue: 5)
+    /// The cluster's recovery key.
+    package static let recovery = SlotKind(rawValue: 6)
     package static let names: [(Int32, String)] = [
         (0, "SLOT_KIND_UNSPECIFIED"),
         (1, "SLOT_KIND_KEY"),
@@ -26,6 +28,7 @@ package struct SlotKind: WireEnum {
         (3, "SLOT_KIND_FILE"),
         (4, "SLOT_KIND_PEERS"),
         (5, "SLOT_KIND_COMMAND"),
+        (6, "SLOT_KIND_RECOVERY"),
     ]
 }
 
@@ -102,7 +105,7 @@ extension KeySlot {
         }
     }
 
-    /// The private key of the slot that `text` opens: an unlock key, an unlock file's content, or a passphrase.
+    /// The private key of the slot that `text` opens: a recovery key, an unlock key, an unlock file's content, or a passphrase.
     ///
     /// A passphrase takes a third of a second, so never call this on an event loop.
     ///
@@ -111,6 +114,13 @@ extension KeySlot {
         func opens(_ key: AgreementKey) -> Bool { slots.contains { $0.recipient?.key == key.publicKey.bytes } }
         var why = "it is neither this manager's unlock key nor its passphrase"
         do throws(KeyText.Mistake) {
+            if unsafe text.borrow(RecoveryKeyText.isMeant) {
+                let key = try unsafe text.borrow(RecoveryKeyText.readKey)
+                if opens(key) { return key }
+                throw KeyText.Mistake(
+                    why: "the recovery key was replaced or is another cluster's; a manager that missed a replacement "
+                        + "needs the key before it")
+            }
             let secret = try unsafe text.borrow { (text: UnsafeRawBufferPointer) throws(KeyText.Mistake) in
                 try unsafe KeyText.decode(text, "CNCLK-1-U-", why)
             }
@@ -153,7 +163,7 @@ extension Keyring {
         }
         var slots = [
             slot(.key, unlock.slotKey.publicKey.bytes), slot(.key, lock.previousKey), slot(.file, fileKey),
-            slot(.command, commandKey),
+            slot(.command, commandKey), slot(.recovery, lock.recoveryKey?.key ?? Bytes()),
         ]
         slots.append(
             KeySlot {

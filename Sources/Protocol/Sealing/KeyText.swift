@@ -34,7 +34,7 @@ package enum KeyText {
         _ saved: UnsafeRawBufferPointer, _ head: String, _ otherwise: String
     ) throws(Mistake) -> SecretBytes {
         let text = unsafe UnsafeRawBufferPointer(rebasing: FileText.trimmedContent(of: saved))
-        guard unsafe String(decoding: text.prefix(headBytes), as: UTF8.self).uppercased() == head else {
+        guard unsafe hasHead(saved, head) else {
             let isUTF16 = unsafe FileText.isUTF16(saved)
             throw Mistake(why: isUTF16 ? "it is in UTF-16; convert it with iconv -f UTF-16 -t UTF-8" : otherwise)
         }
@@ -59,6 +59,11 @@ package enum KeyText {
         }
         guard let key else { throw Mistake(why: "the key is mistyped: its checksum does not match") }
         return key
+    }
+
+    static func hasHead(_ saved: UnsafeRawBufferPointer, _ head: String) -> Bool {
+        unsafe String(decoding: FileText.trimmedContent(of: saved).prefix(headBytes), as: UTF8.self).uppercased()
+            == head
     }
 
     private static func checksum(_ key: UnsafeRawBufferPointer) -> Bytes {

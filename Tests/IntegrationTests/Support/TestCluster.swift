@@ -224,7 +224,7 @@ final class TestCluster: @unchecked Sendable {
     func tearDown() {
         // A live daemon stops its tasks cleanly when it leaves; tasks left by a killed daemon are ended then too,
         // through the records of their cgroups and sandboxes.
-        for node in daemons.keys.sorted() { _ = try? conclave(node, "swarm", "leave", "--force") }
+        for node in daemons.keys.sorted() { _ = try? conclave(node, "swarm", "leave", "--force", "--discard") }
         for node in daemons.keys.sorted() { stop(node) }
         for pid in sandboxes() { Glibc.kill(pid, SIGKILL) }
         for keeper in keepers { close(keeper) }

@@ -98,7 +98,7 @@ final class WholeHosts: Hosts {
     /// Ends every process of every host. A node leaves first, so that its tasks' control groups are removed.
     func tearDown() {
         for (index, holder) in holders.enumerated().reversed() {
-            if holder.isRunning { _ = try? run(index + 1, "./conclave swarm leave --force") }
+            if holder.isRunning { _ = try? run(index + 1, "./conclave swarm leave --force --discard") }
             kill(holder.pid, SIGKILL)
             _ = holder.wait()
         }

@@ -169,8 +169,10 @@ extension GoldenVectors {
         let tested = ClusterStatus { $0.notificationTest = NotificationTest { $0.sender = "m1" } }
         var checked = ClusterStatus { ($0.dueImageChecks, $0.insecureRegistries) = (2, ["10.0.0.0/8"]) }
         checked.unreachedImages = [UnreachedImage { $0.image = "r.test/app" }]
+        let recoverable = ClusterStatus { $0.recoveryKey = RecoveryKey { $0.file = "/k" } }
         return [
-            checked, append, heartbeat, program, options, ClusterStatus { $0.asker = User { $0.name = "ann" } }, tested,
+            recoverable, checked, append, heartbeat, program, options,
+            ClusterStatus { $0.asker = User { $0.name = "ann" } }, tested,
             Reply { $0.result = .report(SecretReport()) }, Cluster { $0.absentNodes = [Node { $0.name = "m2" }] },
             StoredTask { $0.volumeRules = VolumeRules { $0.keepsNone = true } },
             StoredTask { $0.successorAsked = Index(9) }, StoredTask { $0.pinnedNames = ["10.0.0.2 db"] },

@@ -28,7 +28,7 @@ extension APICall {
             $0.templating = given.templating
         }
         put.value = try Self.secretValue(given.data)
-        put.change = VersionChange()
+        put.change = Self.valueChange(of: given)
         return .json(201, ["ID": .string(try askDaemon(.putSecret(put)).id.shownID)])
     }
 
@@ -49,6 +49,7 @@ extension APICall {
         {
             requested.value = nil
         }
+        if requested.value != nil { requested.change = Self.valueChange(of: given) }
         let held = ContentSpec(secret)
         try given.checkUpdate(of: held, hasNewData: requested.value != nil)
         var labels = given.labels.storedLabels(held: held.labels)
@@ -66,6 +67,11 @@ extension APICall {
             let secret = try tolerating(.notFound) { try find(name, in: secrets).secret }
             if let requested = secret?.keepAsExternal(of: deploy.stack) { try askDaemon(.replaceSecret(requested)) }
         }
+    }
+
+    /// `docker stack deploy` reads a secret only from a file.
+    private static func valueChange(of given: ContentSpec) -> VersionChange {
+        VersionChange { $0.isFromFile = given.labels[StackLabel.dockerNamespace] != nil }
     }
 
     private static func secretValue(_ data: Bytes) throws(APIError) -> SecretBox? {

@@ -35,6 +35,8 @@ extension AuditRules {
             return AuditRecord("issuer.activate", tx.context, name: keyID, detail: "seen at the issuer's URL")
         case .changeCluster(let change) where !change.confirmedKey.isEmpty && !tx.earlier.lacksIdentityTokens:
             return AuditRecord("issuer.activate", tx.context, name: change.confirmedKey, detail: "confirmed")
+        case .changeCluster(let change) where change.recoveryKey != nil && !tx.earlier.lacksRecoveryKey:
+            return AuditRecord("cluster.recovery-key", tx.context)
         case .rotationResult(let result):
             return outcome.version == 0 ? nil : auditRecord("update", .secret(result.secretID), tx, version)
         case .updateSecret(let update):
@@ -89,6 +91,7 @@ extension AuditRules {
             return AuditRecord(
                 token.limited ? "token.create" : "token.rotate", tx.context, name: token.handle.short,
                 detail: "for a \(word(token.role))")
+        case .noteBackup(let note) where note.automatic != nil && !tx.earlier.lacksRecoveryKey: return nil
         case .noteBackup(let note):
             let verb = note.news == .stored ? "store" : note.news == .rehearsed ? "rehearse" : "fail"
             return AuditRecord("backup.\(verb)", tx.context)

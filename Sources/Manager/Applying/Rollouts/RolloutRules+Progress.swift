@@ -132,6 +132,7 @@ extension RolloutRules {
         _ number: UInt64, of source: Source, _ rollout: Rollout?, isOfSet: Bool = false, _ tx: inout Transaction
     ) {
         guard tx.store.standing(of: source) != nil else { return }
+        BackupRules.noticeReplacement(of: source, by: number, &tx)
         if rollout?.spec?.triesSeeds == true { LoginTryRules.noteAcceptedSeed(SourceVersion(source, number), &tx) }
         tx.edit(source, revising: .nothing) { object, tx in
             completeVersion(

@@ -138,6 +138,7 @@ enum SecretRules {
         else { return false }
         guard change.rollout?.triesSeeds != true || tx.earlier.endsLoginsUnasked else { return false }
         guard !secret.versions.isEmpty, !secret.mayRotate else { return false }
+        guard tx.earlier.lacksRecoveryKey || !secret.hasLeakedValue else { return false }
         let traits = tx.store.traits(of: secret)
         guard !traits.isReadWithoutLeader, !traits.hasTwoRounds else { return false }
         return !RolloutRules.isWatched(secret, to: added.number, tx.store)

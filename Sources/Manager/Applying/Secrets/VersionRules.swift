@@ -104,6 +104,7 @@ extension VersionRules {
         }
         version.recipe = change?.recipe ?? ""
         version.annotate(change)
+        if change?.isFromFile == true, !at.earlier.lacksFileOrigins { version.isFromFile = true }
         return (version, digest)
     }
 

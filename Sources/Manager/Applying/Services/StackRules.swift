@@ -212,8 +212,19 @@ extension StackRules {
         if !publish.set { DataKeyRules.restrainDeploy(of: &spec, &command.change, over: held, tx.store) }
         if !publish.set, spec != held.spec { command.spec = spec }
         let asksForRotation = tx.context.awaitsValues && command.change?.rotate == true
-        guard command.spec != nil || !sealed.isEmpty || asksForRotation else { return nil }
-        return try SecretRules.changeSecret(command, &tx)
+        let isChanged = command.spec != nil || !sealed.isEmpty || asksForRotation
+        let update = isChanged ? try SecretRules.changeSecret(command, &tx) : nil
+        if staged.change?.isFromFile == true, !tx.earlier.lacksFileOrigins {
+            noteFile(of: held.id, version: update?.target.version ?? tx.store.currentVersion(of: held), &tx)
+        }
+        return update
+    }
+
+    /// A value that was stored in another way, or by an earlier release, has now been found in the stack's file.
+    private static func noteFile(of id: SecretID, version: UInt64, _ tx: inout Transaction) {
+        guard var secret = tx.store.secrets[id], secret[version: version]?.isFromFile == false else { return }
+        secret[version: version]?.isFromFile = true
+        tx.putSilently(secret)
     }
 
     private static func publishConfig(_ staged: StagedConfig, _ publish: PublishStack, _ tx: inout Transaction)

@@ -25,12 +25,37 @@ enum BackupRules {
         tx.editCluster { cluster, at in cluster.revoked = at.index }
     }
 
+    /// The same if `number` is about to replace a value that has leaked.
+    static func noticeReplacement(of source: Source, by number: UInt64, _ tx: inout Transaction) {
+        guard !tx.earlier.lacksRecoveryKey, let secret = tx.store.versioned(source) as? Secret,
+            secret.completed != number, secret.hasLeakedValue, secret.traits.renewal != .inPlace
+        else { return }
+        tx.editCluster { cluster, at in cluster.revoked = at.index }
+    }
+
+    /// Earlier levels did not record where a backup went. Their manual asked for another machine.
+    static func assumeStoredElsewhere(_ tx: inout Transaction) {
+        guard let stored = tx.store.cluster?.backups?.stored else { return }
+        tx.cluster?.backups?.through = stored
+        tx.cluster?.backups?.elsewhereThrough = stored
+    }
+
     /// Records the latest backup outcome of each kind, so that anyone can see how old it is.
     static func recordBackup(_ command: NoteBackup, _ tx: inout Transaction) throws(Failure) -> Outcome {
         guard var cluster = tx.store.cluster else {
             throw Failure(.unavailable, "This node is not part of a swarm").because(.notInCluster)
         }
         var record = cluster.backups ?? BackupRecord()
+        if let report = command.automatic, !tx.earlier.lacksRecoveryKey {
+            guard report.encodedSize <= StoreLimits.automaticBackupBytes else {
+                throw Failure(.invalid, "the report of an automatic backup is too large")
+            }
+            record.automatic = tx.store.automaticBackups.filter { $0.member != report.member }
+            if tx.store.node(of: report.member) != nil { record.automatic.append(report) }
+            // Silently, since a change would call for the next backup.
+            tx.cluster?.backups = record
+            return tx.success(cluster.id)
+        }
         switch command.news {
         case .stored:
             record.stored = tx.time
@@ -38,6 +63,11 @@ enum BackupRules {
             record.failed = .zero
             record.failingSince = .zero
             record.failure = ""
+            if !tx.earlier.lacksRecoveryKey {
+                // A client of the previous release does not say how far its backup goes.
+                record.through = min(command.through.unlessZero ?? tx.time, tx.time)
+                if !command.isBesideState { record.elsewhereThrough = max(record.elsewhereThrough, record.through) }
+            }
         case .rehearsed:
             record.rehearsed = tx.time
             record.restorable = command.taken == .zero ? tx.time : min(command.taken, tx.time)
@@ -51,5 +81,12 @@ enum BackupRules {
         cluster.backups = record
         tx.put(cluster)
         return tx.success(cluster.id)
+    }
+}
+
+extension Secret {
+    /// Whether a compromised node has held the completed version, or it was found in a log.
+    var hasLeakedValue: Bool {
+        versions.index(ofVersion: completed).map { versions[$0].exposed || !versions[$0].loggedBy.isEmpty } == true
     }
 }

@@ -11,10 +11,18 @@ extension ReplicatedStore {
     ///
     /// Bug: `canForceNewCluster` does not hold.
     ///
-    /// - Parameter backup: the backup that the store was read from, whose own record names the backup before it.
-    package mutating func forceNewCluster(with manager: Node, from backup: BackupHead? = nil, at time: Timestamp) {
+    /// - Parameters:
+    ///   - backup: the backup that the store was read from, whose own record names the backup before it.
+    ///   - key: the public half of the key that has opened the backup.
+    package mutating func forceNewCluster(
+        with manager: Node, from backup: BackupHead? = nil, openedBy key: Bytes = Bytes(), at time: Timestamp
+    ) {
         let context = ApplyContext(index: nextBootstrapIndex, time: time)
-        transact(context) { RecreationRules.recreate(with: manager, from: backup, &$0) }
+        let through = self.time
+        transact(context) { tx in
+            RecreationRules.recreate(with: manager, from: backup, &tx)
+            if backup != nil { RecreationRules.noteRestoredBackup(through: through, openedBy: key, &tx) }
+        }
     }
 }
 
@@ -24,6 +32,15 @@ extension ReplicatedStore {
 /// Tokens and keys stay, so that the workers can reconnect. But the state may be older than what has happened since, so
 /// the rest is doubted: users are suspended, ready nodes count as unheard, and each node must report its data again.
 enum RecreationRules {
+    /// The backup's recovery key may have been lost or replaced since. So it counts only if it has opened the backup.
+    static func noteRestoredBackup(through: Timestamp, openedBy key: Bytes, _ tx: inout Transaction) {
+        if tx.store.earlier.lacksRecoveryKey { return }
+        tx.cluster?.backups?.through = through
+        tx.cluster?.backups?.elsewhereThrough = through
+        guard let restored = tx.store.recoveryKey, restored.key != key else { return }
+        tx.editCluster { cluster, at in cluster.replaceRecoveryKey(with: nil, at: at.index) }
+    }
+
     static func recreate(with manager: Node, from backup: BackupHead?, _ tx: inout Transaction) {
         let time = tx.time
         let founder = manager.member

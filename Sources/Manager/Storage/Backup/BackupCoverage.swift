@@ -2,7 +2,7 @@ import Model
 import Store
 
 /// Decides whether a manager's folder needs a backup at once, because its newest one lacks the keys that workers need
-/// to reconnect, a volume's new home, or a revocation.
+/// to reconnect, a volume's new home, a revocation, or a value that exists nowhere else.
 ///
 /// A manager can't open its backups, so it remembers the keys of the last one that it knows. A backup of another manager
 /// counts if it appeared in the folder after the rotation, and the cluster has recorded one that is new enough.
@@ -12,23 +12,29 @@ package struct BackupCoverage {
         let link: UInt32
         let root: UInt32
         let index: Index
+        /// The time of that entry.
+        let time: Timestamp
 
         package init(_ store: ReplicatedStore) {
-            self.init(link: store.cluster?.linkEpoch ?? 0, root: store.cluster?.rootEpoch ?? 0, index: store.index)
+            self.init(
+                link: store.cluster?.linkEpoch ?? 0, root: store.cluster?.rootEpoch ?? 0, index: store.index,
+                time: store.time)
         }
 
-        init(link: UInt32, root: UInt32, index: Index) {
+        init(link: UInt32, root: UInt32, index: Index, time: Timestamp = .zero) {
+            self.time = time
             self.link = link
             self.root = root
             self.index = index
         }
 
-        /// Whether the store has since rotated a key, moved a volume, or revoked a token or root. A store that still
+        /// Whether the store has since rotated a key, moved a volume, revoked something, or got a sole value. A store that still
         /// replays its log has done none of that.
         package func areOutdated(in store: ReplicatedStore) -> Bool {
             guard let cluster = store.cluster else { return false }
             return cluster.linkEpoch > link || cluster.rootEpoch > root || cluster.keyState?.turned ?? .zero > index
                 || max(cluster.volumeMoved, cluster.revoked) > index
+                || store.index > index && store.hasSoleValue(after: time)
         }
     }
 
@@ -44,13 +50,14 @@ package struct BackupCoverage {
 
         package init?(text: String) {
             let words = text.split(separator: " ")
-            guard words.count == 4, let link = UInt32(words[1]), let root = UInt32(words[2]),
+            guard (4...5).contains(words.count), let link = UInt32(words[1]), let root = UInt32(words[2]),
                 let index = UInt64(words[3])
             else { return nil }
-            self.init(name: String(words[0]), keys: Keys(link: link, root: root, index: Index(index)))
+            let time = Timestamp(rawValue: words.dropFirst(4).first.flatMap { UInt64($0) } ?? 0)
+            self.init(name: String(words[0]), keys: Keys(link: link, root: root, index: Index(index), time: time))
         }
 
-        package var text: String { "\(name) \(keys.link) \(keys.root) \(keys.index.rawValue)" }
+        package var text: String { "\(name) \(keys.link) \(keys.root) \(keys.index.rawValue) \(keys.time.rawValue)" }
     }
 
     /// A rotation that no backup covers yet, and the newest backup when it was noticed.

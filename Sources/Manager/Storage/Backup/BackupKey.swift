@@ -33,14 +33,19 @@ package enum BackupKey {
     }
 
     /// Whether `text` begins as a private key does.
-    package static func isSecret(_ text: String) -> Bool { text.uppercased().hasPrefix("CNCLB-1-S-") }
+    package static func isSecret(_ text: String) -> Bool {
+        ["CNCLB-1-S-", RecoveryKeyText.head.uppercased()].contains(where: text.uppercased().hasPrefix)
+    }
 
-    /// The private key that `text` spells, ignoring surrounding white space.
+    /// The recovery key or private key that `text` spells, ignoring surrounding white space.
     ///
     /// - Throws: `BackupError.key`.
     package static func readSecret(_ text: borrowing SecretBytes) throws(BackupError) -> AgreementKey {
         let key = try unsafe text.borrow { (text: UnsafeRawBufferPointer) throws(BackupError) in
-            try unsafe decodeKeyText(text, "CNCLB-1-S-", "a private key file begins with CNCLB-1-s-")
+            let head = unsafe RecoveryKeyText.isMeant(by: text) ? RecoveryKeyText.head.uppercased() : "CNCLB-1-S-"
+            return try unsafe decodeKeyText(
+                text, head, "a private key file begins with CNCLB-1-s-, and a recovery key with \(RecoveryKeyText.head)"
+            )
         }
         return AgreementKey(secret: key)
     }
@@ -59,6 +64,11 @@ extension BackupRecipient {
     package init(_ key: PublicKey) {
         self.init()
         self.key = key.bytes
+    }
+
+    package init(_ recovery: RecoveryKey) {
+        self.init()
+        key = recovery.key
     }
 
     /// A recipient that is protected by a passphrase, and its private key.

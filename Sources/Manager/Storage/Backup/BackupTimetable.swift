@@ -1,7 +1,7 @@
 import Bytes
 import Model
 
-/// Decides when a manager takes its automatic backups, and keeps the cluster's record of the last outcome true.
+/// Decides when a manager takes its scheduled backups, and keeps the cluster's record of the last outcome true.
 ///
 ///     resting ──wake──▶ checking ──due──▶ reading ──read──▶ storing ──stored or failed──▶ resting
 ///        ▲──not due────────┘                 │
@@ -19,7 +19,7 @@ package struct BackupTimetable {
         /// The answers to `readState`. The driver stores a state that it has read, and then reports the outcome.
         case stateRead
         case stateUnreadable(String)
-        case stored(index: Index)
+        case stored(index: Index, through: Timestamp = .zero, isBesideState: Bool = false)
         case failed(String)
         /// The cluster did not record the outcome with this number.
         case recordRefused(number: Int, String)
@@ -108,10 +108,13 @@ package struct BackupTimetable {
             guard missed > 0 else { return backupFailed(why, at: now) }
             state = .resting(until: now + .seconds(1))
             return []
-        case (.storing, .stored(let index)):
+        case (.storing, .stored(let index, let through, let isBesideState)):
             state = .resting(until: isOvertaken ? now : now + min(every, Self.longestSleep))
             failures = 0
-            return [recordOutcome(NoteBackup(.stored, index: index))]
+            var note = NoteBackup(.stored, index: index)
+            note.through = through
+            note.isBesideState = isBesideState
+            return [recordOutcome(note)]
         case (.storing, .failed(let why)): return backupFailed(why, at: now)
         case (_, .recordRefused(let number, let why)):
             guard let refused = outcome, refused.number == number else { return [] }

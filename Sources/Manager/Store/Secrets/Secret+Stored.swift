@@ -137,6 +137,8 @@ package struct SecretIndexes: Sendable {
     var withUserName = OrderedMap<SecretID, Present>()
     var withLoggedVersion = OrderedMap<SecretID, Present>()
     var withExposedVersion = OrderedMap<SecretID, Present>()
+    /// The secrets whose newest value exists nowhere else, by the time when it was stored.
+    var withSoleValue = OrderedMap<CompositeKey<Timestamp, SecretID>, Present>()
 
     /// One key wraps all envelopes of the store, except while that key is being rotated.
     fileprivate func knownEpoch(of stored: [StoredVersion]) -> KnownEpoch? {
@@ -211,6 +213,7 @@ extension Indexes {
         if secret.hasPrograms { secrets.markPrograms(of: secret, mark) }
         if secret.hasLoggedVersion { secrets.withLoggedVersion[secret.id] = mark }
         if secret.hasExposedVersion { secrets.withExposedVersion[secret.id] = mark }
+        if let time = secret.soleValueTime { secrets.withSoleValue[CompositeKey(time, secret.id)] = mark }
         if secret.hasDueHook { secrets.withDueHooks[secret.id] = mark }
     }
 }

@@ -17,8 +17,8 @@ enum BackupCommands {
             Back up the cluster, test backups, and restore from them.
 
             A backup is one file with the cluster's whole state: nodes, services, secrets and the cluster's keys. The file \
-            is encrypted with a passphrase, or with a public key from "conclave backup keygen". Anyone who has a backup \
-            and its passphrase or private key can read every secret.
+            is encrypted for the recovery key, with a passphrase, or with a public key from "conclave backup keygen". \
+            Anyone who has a backup and its key or passphrase can read every secret.
             """,
         commands: [create, keygen, verify, rehearse, restore, take])
 
@@ -26,7 +26,8 @@ enum BackupCommands {
         "passphrase-file", nil, "path", "File with the passphrase; without this option, the command prompts for it"
     )
     private static let keyFile = Flag.text(
-        "key", nil, "path", "File with the private key from \"conclave backup keygen\""
+        "key", nil, "path",
+        "File with the recovery key, or with the private key from \"conclave backup keygen\"; without this option, the command prompts for it"
     ).offering([.files])
 
     // MARK: - Creating
@@ -36,13 +37,15 @@ enum BackupCommands {
         discussion: """
             Store the cluster's state in a file, or write it to standard output.
 
+            The backup is encrypted for the recovery key. If the cluster has none, the command prompts for a passphrase.
+
             The cluster keeps running, and the backup holds its state at one moment. Any manager can create a backup; \
             with --stale, even a manager without a leader can. FILE appears only when the backup is complete. \
             "conclave status" does not count a backup that was written to standard output, since it can't know whether \
             that backup was kept.
             """,
         examples: [
-            Example("conclave backup create cluster.backup", "Prompt for a passphrase"),
+            Example("conclave backup create cluster.backup", "Encrypt for the recovery key"),
             Example(
                 "conclave backup create --to CNCLB-1-p-… - | ssh host 'cat > cluster.backup'",
                 "Encrypt with a public key, and store the backup on another host"),
@@ -50,7 +53,8 @@ enum BackupCommands {
         flags: [
             .text(
                 "to", nil, "key",
-                "Encrypt the backup with this public key from \"conclave backup keygen\" instead of a passphrase"),
+                "Encrypt the backup with this public key from \"conclave backup keygen\" instead"),
+            .boolean("passphrase", nil, "Prompt for a passphrase, although the cluster has a recovery key"),
             passphraseFile,
             .boolean("force", "f", "Overwrite FILE if it exists"),
         ],
@@ -65,7 +69,9 @@ enum BackupCommands {
         try output.finishBackup()
         if !reply.warning.isEmpty { session.printNote(reply.warning) }
         session.printNote("backed up as of entry \(reply.index), \(Quantities.bytes(Int64(output.count)))")
-        if output.isFile { recordBackup(NoteBackup(.stored, index: reply.index), session) }
+        var note = NoteBackup(.stored, index: reply.index)
+        note.through = reply.through
+        if output.isFile { recordBackup(note, session) }
         return 0
     }
 
@@ -82,7 +88,7 @@ enum BackupCommands {
     ) { session throws(Failure) in
         var generator = SecureGenerator()
         let key = AgreementKey(random: &generator)
-        try BackupInput.storeKey(key, session.parsed.arguments[0])
+        try BackupInput.storeKey(SecretBox(BackupKey.text(of: key)), session.parsed.arguments[0])
         session.print(BackupKey.text(of: key.publicKey))
         return 0
     }
@@ -290,6 +296,8 @@ extension BackupCommands {
             return BackupRecipient(
                 try reportingBackupErrors("--to") { () throws(BackupError) in try BackupKey.readPublic(text) })
         }
+        let wantsPassphrase = session.parsed.has("passphrase") || session.parsed.isGiven("passphrase-file")
+        if !wantsPassphrase, let key = try session.client().localStatus().recoveryKey { return BackupRecipient(key) }
         let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: true)
         var generator = SecureGenerator()
         return try reportingBackupErrors("the passphrase") { () throws(BackupError) in
@@ -309,18 +317,25 @@ extension BackupCommands {
             guard !recipient.needsPassphrase else {
                 throw Failure(.denied, "\(name) is sealed to a passphrase, not to a key", try: "again without --key")
             }
-            let text = try BackupInput.readSecretFile(path)
-            return try reportingBackupErrors(path.printable) { () throws(BackupError) in
-                try text.lend { text throws(BackupError) in try BackupKey.readSecret(text) }
-            }
+            return try readKey(try BackupInput.readSecretFile(path), from: path.printable)
         }
         guard recipient.needsPassphrase else {
-            throw Failure(
-                .denied, "\(name) is sealed to a key", try: "--key with the file that conclave backup keygen made")
+            guard session.canAsk, !session.parsed.isGiven("passphrase-file") else {
+                throw Failure(
+                    .denied, "\(name) is sealed to a key",
+                    try: "--key with the recovery key's file, or the one that conclave backup keygen made")
+            }
+            return try readKey(try ValueInput.line(asking: "Recovery key: "), from: "that")
         }
         let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: false)
         return try reportingBackupErrors(name) { () throws(BackupError) in
             try passphrase.lend { passphrase throws(BackupError) in try recipient.unlockKey(with: passphrase) }
+        }
+    }
+
+    private static func readKey(_ text: SecretBox, from source: String) throws(Failure) -> AgreementKey {
+        try reportingBackupErrors(source) { () throws(BackupError) in
+            try text.lend { text throws(BackupError) in try BackupKey.readSecret(text) }
         }
     }
 

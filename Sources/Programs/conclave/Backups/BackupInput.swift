@@ -102,10 +102,10 @@ final class BackupInput {
     }
 
     /// Stores a new private key in a file that this user alone may read.
-    static func storeKey(_ key: AgreementKey, _ path: String) throws(Failure) {
+    static func storeKey(_ text: SecretBox, _ path: String) throws(Failure) {
         let files = LinuxFiles()
         do throws(SystemError) {
-            try files.createSecret(path, SecretBox(BackupKey.text(of: key)), mode: 0o600, uid: getuid(), gid: getgid())
+            try files.createSecret(path, text, mode: 0o600, uid: getuid(), gid: getgid())
             try files.open(path, create: false).sync()
         } catch {
             throw Failure(

@@ -7,6 +7,7 @@ import Linux
 import Model
 import Platform
 import Provisioning
+import Storage
 import Text
 
 /// Carries out a `Plan` over ssh: looks at the hosts, takes one action, and looks again.
@@ -24,6 +25,7 @@ final class Provisioner {
     private var packages: [Host: HostsFile.Package] = [:]
     private let unlockKey: UnlockKeyFile
     private let stopper: StoppedUpgrader
+    private var hasOfferedRecoveryKey = false
     /// The host that this run has upgraded last, and the version that it had.
     private var upgraded: (host: Host, before: String)?
 
@@ -128,7 +130,10 @@ final class Provisioner {
         do throws(Failure) {
             while true {
                 let states = try shell.observeHosts(file.hosts.filter(goal.needsState))
-                if goal == .up { offerLocking(states) }
+                if goal == .up {
+                    try offerRecoveryKey(states)
+                    offerLocking(states)
+                }
                 let plan = plan(for: file, states)
                 let action = plan.nextAction(to: goal)
                 repeats = action == last ? repeats + 1 : 0
@@ -165,6 +170,26 @@ final class Provisioner {
             file, states, hasUnlockKey: unlockKey.isAtHand, isKeyUnsaved: isKeyUnsaved, keyTrials: stopper.keyTrials)
     }
 
+    /// Asks at the moment at which a file with `recovery-key` would have one set.
+    private func offerRecoveryKey(_ states: [Host: HostState]) throws(Failure) {
+        guard file.recoveryKey == nil, session.canAsk, !hasOfferedRecoveryKey else { return }
+        var withKey = file
+        withKey.recoveryKey = ""
+        guard case .setRecoveryKey(let manager) = plan(for: withKey, states).nextAction(to: .up) else { return }
+        hasOfferedRecoveryKey = true
+        guard let key = try NewRecoveryKey.showAndConfirm(session) else {
+            return session.printNote(RecoveryKeyCommand.declined)
+        }
+        try setRecoveryKey(key, through: manager)
+    }
+
+    private func setRecoveryKey(_ key: NewRecoveryKey, through manager: Host) throws(Failure) {
+        let flags = "--public \(BackupKey.text(of: key.publicKey)) --saved-in \(key.file.shellQuoted)"
+        try runScript("conclave swarm recovery-key \(flags)", on: manager, "setting the recovery key")
+        guard !key.file.isEmpty else { return }
+        session.print("Keep the recovery key, \(key.file.printable), away from the managers' disks.")
+    }
+
     /// Asks at the moment at which a file with `unlock-key` would have the managers locked, and goes on as with that file.
     private func offerLocking(_ states: [Host: HostState]) {
         guard file.unlockKey == nil, session.canAsk else { return }
@@ -194,6 +219,7 @@ final class Provisioner {
             try work("unlocking the manager", on: [host]) { host throws(Failure) in
                 try unlockKey.startUnlocking(host, shell)
             }
+        case .setRecoveryKey(let host): try setRecoveryKey(try .save(at: file.recoveryKey ?? ""), through: host)
         case .lock(let host): try lockManagers(through: host)
         case .found(let host):
             try runScript(
@@ -368,7 +394,7 @@ final class Provisioner {
                 conclave status
                 conclave secret create NAME FILE
                 \(locking)
-                conclave backup keygen backup.key        # for backups
+                conclave backup create FILE              # a backup to keep elsewhere
             """)
     }
 }

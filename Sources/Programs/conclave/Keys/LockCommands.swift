@@ -10,7 +10,7 @@ enum LockCommands {
         discussion: """
             Unlock this manager after it has restarted with autolock on.
 
-            The unlock key or the cluster's passphrase is read from standard input, or from a prompt that does not \
+            The recovery key, the unlock key or the cluster's passphrase is read from standard input, or from a prompt that does not \
             show it. Unless --peer-unlock was turned off, this manager then unlocks the other managers.
             """,
         examples: [Example("conclave swarm unlock < unlock.key", "Read the key from a file")]

@@ -110,7 +110,12 @@ final class DevCommand {
         while !loop.run(until: { daemon.status != nil || isInterrupted }, limit: .seconds(3600)) {}
         if let code = daemon.status?.code { return code }
         session.printNote("stopping the node's tasks …")
-        if session.parsed.has("rm") { try client.sendRequest(.leaveCluster(LeaveCluster { $0.force = true })) }
+        if session.parsed.has("rm") {
+            var leave = LeaveCluster()
+            leave.force = true
+            leave.discards = true
+            try client.sendRequest(.leaveCluster(leave))
+        }
         return 0
     }
 

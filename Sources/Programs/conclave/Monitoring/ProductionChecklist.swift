@@ -71,13 +71,12 @@ struct ProductionChecklist {
                 name: "backups",
                 lack: lack(
                     "no manager has a schedule", unless: nodes.contains { $0.description?.backupSeconds ?? 0 > 0 }),
-                advice:
-                    "conclave backup keygen backup.key prints a public key; set backup-key to that, and backup-dir, in "
-                    + "/etc/conclave/conclaved.conf; then: systemctl reload conclaved"),
+                advice: (status.recoveryKey == nil ? "conclave swarm recovery-key; then " : "")
+                    + "set backup-dir in /etc/conclave/conclaved.conf, and: systemctl reload conclaved"),
             Item(
                 name: "rehearsal",
                 lack: lack("no backup has been tested", unless: status.backups?.restorable ?? .zero != .zero),
-                advice: "conclave backup rehearse --key backup.key FILE"),
+                advice: "conclave backup rehearse FILE"),
             Item(
                 name: "notification", lack: lack("nobody is told of problems", unless: messages != nil),
                 advice: "conclave notify set -"

@@ -5,6 +5,7 @@ import DockerJSON
 import Meanings
 import Model
 import Text
+import Wire
 
 /// `conclave status`.
 enum StatusCommands {
@@ -94,7 +95,9 @@ enum StatusCommands {
 
     /// `3 hours ago, restorable as of 2 days ago`, and why the last one failed.
     static func backups(_ record: BackupRecord?, isOutdated: Bool = false, _ ago: (Timestamp) -> String) -> String {
-        guard let record else { return "never: conclave backup create" }
+        guard let record, record != BackupRecord({ $0.automatic = record.automatic }) else {
+            return "never: conclave backup create"
+        }
         var parts = [record.stored == .zero ? "never" : ago(record.stored)]
         if isOutdated { parts.append("OUTDATED: workers could not reconnect after a restore") }
         parts.append(record.restorable == .zero ? "never rehearsed" : "restorable as of \(ago(record.restorable))")
@@ -169,8 +172,8 @@ enum StatusCommands {
             ("Services", "\(status.services), \(status.tasksRunning) tasks running"),
             ("Secrets", "\(status.secrets)"),
             ("Last backup", backups(status.backups, isOutdated: isOutdated, session.ago)),
-            ("Lock", lockText(keys)), ("Keys", keysText(keys)),
         ]
+        head += recoveryLines(status, session) + [("Lock", lockText(keys)), ("Keys", keysText(keys))]
         head += status.members.map { ("Manager's disk", diskText($0.name, $0.lock)) }
         var table = Table(["MEMBER", "NAME", "ADDRESS", "STATUS", "LAG", "VERSION"])
         for member in status.members {
@@ -181,6 +184,22 @@ enum StatusCommands {
         }
         return block(head) + "\n"
             + Showing.table(table, [.ordinary, .name, .ordinary, .below, .ordinary, .ordinary], width: width)
+    }
+
+    private static func recoveryLines(_ status: ClusterStatus, _ session: Session) -> [(String, String)] {
+        guard let key = status.recoveryKey else { return [("Recovery key", "none")] }
+        var lines: [(String, String)] = []
+        var holders: [String] = []
+        for member in status.members {
+            let report = status.backups?.automatic.first { $0.member == member.member } ?? AutomaticBackup()
+            let backup = report.path.isEmpty ? "none yet" : "\(report.path.printable), \(session.ago(report.taken))"
+            lines.append(("Automatic backup", "\(member.name): \(backup)"))
+            lines += report.others.map { ("Older backup", "\(member.name): \($0.printable), which only you remove") }
+            if report.hasKeyFile { holders.append(member.name) }
+        }
+        let place =
+            holders.isEmpty ? "" : "; STILL ON \(holders.joined(separator: ", ")): move \(key.file.printable) away"
+        return lines + [("Recovery key", "set \(session.ago(key.since))\(place)")]
     }
 
     /// A manager that has not described itself yet does not report what unlocks it.

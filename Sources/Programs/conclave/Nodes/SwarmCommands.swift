@@ -11,7 +11,8 @@ enum SwarmCommands {
     static let group: Verb = Verb(
         "swarm", "Create, join, change or leave a cluster",
         commands: [
-            KeyCommands.root, initialise, join, token, leave, KeyCommands.rotate, LockCommands.unlock,
+            KeyCommands.root, initialise, join, token, leave, RecoveryKeyCommand.command, KeyCommands.rotate,
+            LockCommands.unlock,
             LockCommands.unlockKey, LockCommands.unlockCommand, update,
         ], refusedCommands: DockerHabits.swarm)
 
@@ -35,6 +36,9 @@ enum SwarmCommands {
             Without --advertise-addr the node advertises this host's IP address; if the host has several, it uses the \
             one on the default route. The output includes the command that joins a worker. The token in that command \
             is a secret.
+
+            On a terminal, the command also shows a recovery key, and asks for it again. From then on, each manager keeps \
+            a backup that this key opens. A script runs "conclave swarm recovery-key --save FILE" instead.
 
             With --autolock a manager that restarts must be unlocked: by the other managers, or with the unlock key \
             that this command prints.
@@ -63,6 +67,7 @@ enum SwarmCommands {
             follow the instructions.
             """)
         if let key = joined.unlockKey { LockCommands.printUnlockBlock(key, under: "", session) }
+        try RecoveryKeyCommand.offerKey(session)
         return 0
     }
 
@@ -186,13 +191,24 @@ enum SwarmCommands {
 
     private static let leave: Verb = Verb(
         "leave", "Leave the cluster and erase this node's copy of its state",
+        discussion: """
+            Leave the cluster and erase this node's copy of its state.
+
+            A data key, a generated value, or one that "stack secure" has moved may exist only in the cluster. While it \
+            has such values, its last manager leaves only if a backup has them, or with --discard. The same goes for a \
+            manager that can't reach the others. Such a manager's automatic backup stays on its disk.
+            """,
         flags: [
+            .boolean("discard", nil, "With --force, leave even if values that exist nowhere else are lost"),
             .boolean(
                 "force", "f",
-                "Leave even if the cluster would lose its quorum, or if this manager is the last one or is locked")
+                "Leave even if the cluster would lose its quorum, or if this manager is the last one or is locked"),
         ]
     ) { session throws(Failure) in
-        _ = try session.askShowingProgress(.leaveCluster(LeaveCluster { $0.force = session.parsed.has("force") }))
+        var request = LeaveCluster()
+        request.force = session.parsed.has("force")
+        request.discards = session.parsed.has("discard")
+        _ = try session.askShowingProgress(.leaveCluster(request))
         session.print("Node left the swarm.")
         return 0
     }
@@ -255,17 +271,9 @@ enum SwarmCommands {
 }
 
 extension Session {
-    /// Prints a token, which is meant to be shown, without copying it in memory.
+    /// Prints a token, which is meant to be shown.
     func printToken(_ token: ShownToken) {
-        unsafe token.token?.borrow { bytes in
-            var offset = 0
-            while offset < bytes.count {
-                let count = unsafe write(
-                    STDOUT_FILENO, bytes.baseAddress.map { unsafe $0 + offset }, bytes.count - offset)
-                if count < 0, errno != EINTR, errno != EAGAIN { exit(1) }
-                offset += max(0, count)
-            }
-        }
+        if let text = token.token { Output.writeSecret(text, to: STDOUT_FILENO) }
     }
 
     /// Prints the indented join command for a token, with a warning if it can't work on another host.

@@ -69,3 +69,17 @@ extension String {
             .joined(separator: "\n    ")
     }
 }
+
+extension Output {
+    /// Writes a key or a token that is meant to be shown, without copying it in memory.
+    static func writeSecret(_ text: SecretBox, to descriptor: Int32) {
+        unsafe text.borrow { bytes in
+            var offset = 0
+            while offset < bytes.count {
+                let count = unsafe write(descriptor, bytes.baseAddress.map { unsafe $0 + offset }, bytes.count - offset)
+                if count < 0, errno != EINTR, errno != EAGAIN { exit(1) }
+                offset += max(0, count)
+            }
+        }
+    }
+}

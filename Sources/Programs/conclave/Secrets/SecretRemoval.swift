@@ -13,7 +13,7 @@ enum SecretRemoval {
             A secret can't be removed while a service or a grant uses it. If only the tasks of removed services still \
             use the secret, the command waits for those tasks to stop, for at most --timeout. If a rollback would \
             need the secret, the command removes it, and warns that the rollback is no longer possible. A data key is \
-            removed only with --force.
+            removed only with --force, and so is a secret that "stack rm" has kept, while its stack's data exists.
 
             If the secret has hooks, its credential stays valid unless you pass --retire; on a terminal, the command \
             asks whether to retire it. If the secret has a driver, its credentials are retired unless you pass \
@@ -30,7 +30,9 @@ enum SecretRemoval {
         flags: [
             Flags.noOutput,
             .boolean("detach", "d", "Do not wait until the managers have erased the values from their disks"),
-            .boolean("force", nil, "Remove a data key; whatever it has encrypted can never be read again"),
+            .boolean(
+                "force", nil,
+                "Remove a data key or the only copy of a key; whatever it has encrypted can never be read again"),
             .boolean("retire", nil, "Run the retire hook for every credential first; if it fails, the secret stays"),
         ],
         arguments: [Argument("SECRET", .several, offering: [.secrets])]

@@ -331,6 +331,10 @@ struct StackDeployment {
                 case .generated(let recipe): put.change = VersionChange { $0.recipe = recipe }
                 default: put.value = try value(item)
                 }
+                if case .file = item.source {
+                    put.change = put.change ?? VersionChange()
+                    put.change?.isFromFile = true
+                }
                 if let value = put.value { noteStrayBytes(in: value, of: item.name) }
                 try upload.stagePiece(.secret(put))
             }

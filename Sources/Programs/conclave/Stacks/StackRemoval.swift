@@ -18,8 +18,8 @@ struct StackRemoval {
 
             A service is removed after the services that depend on it, and a database after its driver has retired its \
             logins. Secrets, configs and networks are removed once no task uses them. The command keeps volumes, \
-            networks that another service uses, data keys, secrets created by x-generate, public certificates with their \
-            seeds, and secrets that the last deploy declared as external.
+            networks that another service uses, data keys, public certificates with their seeds, and each secret without a \
+            driver whose value did not come from a file of the stack.
 
             If a service has saved a login in a file, that login stays valid and its secret is kept, so that the service \
             works after the next deploy. Pass --retire to end it anyway.
@@ -75,8 +75,8 @@ struct StackRemoval {
         let secrets = own.secrets.compactMap(\.secret)
         for (name, reason) in Self.reasonsToKeep(secrets).sorted(by: { $0.key < $1.key }) {
             let isDataKey = secrets.contains { $0.name == name && $0.traits.keepsValue }
-            session.printNote(
-                "Keeping secret \(name): \(reason); conclave secret rm \(isDataKey ? "--force " : "")removes it")
+            let advice = isDataKey ? "--force removes it" : "removes it once the stack's data is gone"
+            session.printNote("Keeping secret \(name): \(reason); conclave secret rm \(advice)")
         }
         let objects = Self.removalOrder(
             try StackCommands.stackServices(stack, session), secrets, configs.configs.compactMap(\.config))

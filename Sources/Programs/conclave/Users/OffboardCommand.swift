@@ -67,7 +67,9 @@ enum OffboardCommand {
         } else {
             CredentialCommands.listOtherLogins(atServersOf: secrets, session)
         }
-        let left = replacement.left + replacement.warnOfPins(to: secrets) + Int(clamping: list.omitted)
+        let keys = list.leftovers.count { $0.kind == "key" }
+        if keys > 0, !isDry { session.printNote("next: conclave swarm recovery-key, since \(name) may know that key") }
+        let left = keys + replacement.left + replacement.warnOfPins(to: secrets) + Int(clamping: list.omitted)
         if list.omitted > 0 {
             session.printWarning("\(list.omitted) more are not listed; repeat the command afterwards")
         }
@@ -106,6 +108,7 @@ enum OffboardCommand {
             let action =
                 switch each.kind {
                 case "task": each.service.isEmpty ? "let the job end, or remove it" : "would be restarted"
+                case "key": "replace it: conclave swarm recovery-key"
                 case _ where each.isHeld: "remove it, or: conclave problem accept driver-held \(each.name)"
                 default: "deploy it again, or check it"
                 }

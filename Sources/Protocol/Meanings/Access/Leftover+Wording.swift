@@ -2,7 +2,7 @@ import Model
 
 extension Leftover {
     /// Whether it is a spec, a config or a driver, which an administrator must replace or accept.
-    package var needsReview: Bool { kind != "task" && kind != "secret" }
+    package var needsReview: Bool { !["task", "secret", "key"].contains(kind) }
 }
 
 extension [Leftover] {
@@ -26,8 +26,10 @@ extension [Leftover] {
                 + (shown.count < lists[index].count ? " and more" : "")
         }
         let changed = phrases.dropFirst().filter { !$0.isEmpty }.joined(separator: "; ")
+        let known = (filter { $0.kind == "key" }.map(\.name) + [phrases[0]]).filter { !$0.isEmpty }
         let parts = [
-            phrases[0].isEmpty ? "" : "may know \(phrases[0])", changed.isEmpty ? "" : "could have changed \(changed)",
+            known.isEmpty ? "" : "may know \(known.joined(separator: " and "))",
+            changed.isEmpty ? "" : "could have changed \(changed)",
         ]
         return "\(user) " + parts.filter { !$0.isEmpty }.joined(separator: ", and ")
     }

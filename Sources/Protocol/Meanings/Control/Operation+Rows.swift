@@ -12,6 +12,8 @@ extension Operation {
         case .claimFolder: Row(.here, .reads, .claim, .daemon)
 
         case .getStatus(let get): Row(get.local ? .here : .leader, .reads, .view, .cluster)
+        case .changeCluster(let change) where change.recoveryKey != nil:
+            Row(.leader, .changes, .update, .cluster, level: FeatureLevel.own)
         case .changeCluster: Row(.leader, .changes, .update, .cluster)
         case .watchEvents: Row(.anyManager, .reads, .view, .events)
         case .readAudit: Row(.anyManager, .reads, .read, .audit)

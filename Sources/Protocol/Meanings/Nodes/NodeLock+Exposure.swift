@@ -5,7 +5,8 @@ extension NodeLock {
     package var openers: [String] {
         guard isLocked else { return ["a key on its disk"] }
         let others = [
-            ("passphrase", passphrase), ("peers", peers), ("file", file), ("command", command && commandFault == nil),
+            ("recovery key", recoveryKey), ("passphrase", passphrase), ("peers", peers), ("file", file),
+            ("command", command && commandFault == nil),
         ]
         return ["unlock key"] + others.filter(\.1).map(\.0)
     }

@@ -16,7 +16,7 @@ extension Problem {
 
     package static let backupBeforeRevocation = Problem(
         .backupOutdated, .cluster,
-        "the last backup would bring back a join token, the authority's root or a leaked key, which was replaced after it",
+        "the last backup would bring back a join token, a recovery key, the authority's root, or a leaked key or value, which was replaced after it",
         try: "conclave backup create FILE")
 
     package static let noLeader = Problem(

@@ -160,7 +160,7 @@ public struct ReaderList: Message {
 /// `Leftover` in `proto/access.proto`.
 @frozen
 public struct Leftover: Message {
-    /// `service`, `config`, `driver`, `task` or `secret`.
+    /// `service`, `config`, `driver`, `task`, `key` or `secret`.
     public var kind = ""
     public var name = ""
     /// In words, such as the address of a driver.

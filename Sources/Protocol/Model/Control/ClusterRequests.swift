@@ -72,6 +72,8 @@ public struct JoinCluster: Message {
 @frozen
 public struct LeaveCluster: Message {
     public var force = false
+    /// The last manager leaves even if no backup has the values that exist nowhere else.
+    public var discards = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -79,6 +81,7 @@ public struct LeaveCluster: Message {
 
     public mutating func fields<C: Coder>(_ coder: inout C) throws(WireError) {
         try coder.bool(1, "force", &force)
+        try coder.bool(2, "discards", &discards)
         try coder.unknown(&unknown)
     }
 }
@@ -165,6 +168,8 @@ public struct ChangeCluster: Message {
     public var endedMoves: [String] = []
     /// The ID of the token issuer's waiting key, which signs from now on; nothing else changes. Level 13.
     public var confirmedKey = ""
+    /// A first or another recovery key; nothing else changes. Level 14.
+    @Boxed public var recoveryKey: RecoveryKey?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -192,6 +197,7 @@ public struct ChangeCluster: Message {
         try coder.message(19, "move", &_move)
         try coder.strings(20, "ended_moves", &endedMoves)
         try coder.string(21, "confirmed_key", &confirmedKey)
+        try coder.message(22, "recovery_key", &_recoveryKey)
         try coder.unknown(&unknown)
     }
 }

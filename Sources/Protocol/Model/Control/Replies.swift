@@ -25,6 +25,8 @@ public struct Reply: Message {
     public var unchanged = false
     /// The rollout first tries the new value at the servers where drivers log in with it.
     public var triesSeed = false
+    /// For a backup: the time of its last entry.
+    public var through = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -41,6 +43,7 @@ public struct Reply: Message {
         try coder.bytes(7, "rollout_id", &rolloutID)
         try coder.bool(8, "unchanged", &unchanged)
         try coder.bool(9, "tries_seed", &triesSeed)
+        try coder.uint64(10, "through", &through)
         try coder.oneof("result", &result)
         try coder.unknown(&unknown)
     }
@@ -303,6 +306,8 @@ public struct ClusterStatus: Message {
     public var dueImageChecks: UInt64 = 0
     /// The names and address ranges that this manager's engine knows as insecure registries.
     public var insecureRegistries: [String] = []
+    /// As the answering manager knows it; absent: there is none.
+    @Boxed public var recoveryKey: RecoveryKey?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -354,6 +359,7 @@ public struct ClusterStatus: Message {
         try coder.messages(43, "unreached_images", &unreachedImages)
         try coder.uint64(44, "due_image_checks", &dueImageChecks)
         try coder.strings(45, "insecure_registries", &insecureRegistries)
+        try coder.message(46, "recovery_key", &_recoveryKey)
         try coder.unknown(&unknown)
     }
 }

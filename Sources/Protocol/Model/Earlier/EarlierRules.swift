@@ -310,4 +310,8 @@ extension EarlierRules {
     @inlinable package var endsLoginsUnasked: Bool { level < 14 }
     /// `stack rollback` left a file alone once the last deploy's rollout had returned it to an earlier failed deploy's version.
     @inlinable package var mistakesReturnForChange: Bool { level < 14 }
+    /// A cluster had neither a recovery key nor automatic backups, and did not record where a backup was stored.
+    @inlinable package var lacksRecoveryKey: Bool { level < 14 }
+    /// A version did not record that it came from a stack's file.
+    @inlinable package var lacksFileOrigins: Bool { level < 14 }
 }

@@ -41,6 +41,8 @@ package enum StoreLimits {
     package static let members = 32
     /// Ended rollouts that are remembered, and the tasks that each names as failed or as unreachable.
     package static let endedRollouts = 256
+    /// One manager's report of its automatic backup: room for nine paths and a sentence.
+    package static let automaticBackupBytes = 16 << 10
     package static let rolloutFailures = 16
     /// Positions that a rollout lists, which must fit in one record; all further ones form its last batch.
     package static let rolloutPositions = 32_768

@@ -265,11 +265,18 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// The [audit trail](../Users/Monitoring/Audit.md) is full, and drops records early.
     /// - Remedy: Export it, or keep records for fewer days.
     case auditFull = "audit-full"
-    /// The last backup lacks the cluster's current keys, or is older than the move of a volume, or the replacement of a
-    /// join token, the authority's root or a leaked key that signs.
+    /// The cluster has secrets, and neither a recovery key nor autolock. So it has no automatic backups.
+    /// - Remedy: Run `conclave swarm recovery-key`, and [store the key](../Users/Cluster/Backups.md).
+    case recoveryKeyMissing = "recovery-key-missing"
+    /// The recovery key was replaced within the last hour. Whoever has the new one can read every backup from now on.
+    /// - Remedy: If that was intended, accept the problem or wait. Otherwise, `conclave audit` says who did it.
+    case recoveryKeyReplaced = "recovery-key-replaced"
+    /// No backup away from the managers' disks has a value that only the cluster knows. Or the last backup lacks the
+    /// cluster's current keys, or is older than the move of a volume, or the replacement of a join token, the recovery key,
+    /// the authority's root or a leaked value.
     /// - Remedy: [Take a backup](../Users/Cluster/Backups.md).
     case backupOutdated = "backup-outdated"
-    /// A scheduled backup has failed, and none has succeeded since.
+    /// A scheduled or an automatic backup has failed, and none has succeeded since.
     /// - Remedy: Fix the cause that the problem reports. The manager [tries again](../Users/Cluster/Backups.md) by
     ///   itself.
     case backupFailed = "backup-failed"
@@ -305,6 +312,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .nodeUsers, .nodeLacksNetworks, .networkLocal, .networkNotIsolated, .networkRangeOverlaps, .updatePaused,
             .jobFailed, .valueExpiring, .rolloutPaused, .rollbackFailed, .tasksBehind, .retireFailed, .credentialKept,
             .versionsKept, .rotationFailed, .rotationOverdue, .rotationRemark, .auditFull, .backupOutdated,
+            .recoveryKeyMissing, .recoveryKeyReplaced,
             .unlockKeyUnseen, .seedScheduled, .deployHeld, .loginServerAway, .loginUnchecked,
             .loginUnknown, .seedRefused, .setIncomplete, .driverMissing, .stackNotConfined, .usersSuspended,
             .authorityHeld, .unlockCommandFailed, .volumeNotShared, .oldPasswordWorks, .volumesUnlisted, .diskFilling,

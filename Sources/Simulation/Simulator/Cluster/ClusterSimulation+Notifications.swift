@@ -70,6 +70,14 @@ extension ClusterSimulation {
         try startDaemons(words)
         try advance(
             for: 60, until: { leaderDaemon?.store?.level == FeatureLevel.own }, else: { "the level is not raised" })
+        let key = RecoveryKey { $0.key = Bytes([UInt8](repeating: 9, count: 32)) }
+        try awaitReply(managers[0], .changeCluster(ChangeCluster { $0.recoveryKey = key }))
+        // The owner's own backups cover the managers' disks.
+        let covered = Acceptance {
+            $0.code = ProblemCode.backupOutdated.rawValue
+            $0.object = ProblemObject("backup", "elsewhere", id: "")
+        }
+        try awaitReply(managers[0], .changeCluster(ChangeCluster { $0.accept = covered }))
         for name in ["conclave-notify-url", "conclave-notify-heartbeat", SoundStack.secret] {
             var put = PutSecret()
             put.spec = SecretSpec { $0.name = name }

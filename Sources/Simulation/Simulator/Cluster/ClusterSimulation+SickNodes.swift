@@ -129,7 +129,9 @@ extension ClusterSimulation {
                 continue
             }
             let logins = checks.loginsInUse
-            if status.problems.isEmpty, logins == Array(repeating: checks.completed, count: Int(Self.replicas)) {
+            if status.problems.allSatisfy(\.asksForBackups),
+                logins == Array(repeating: checks.completed, count: Int(Self.replicas))
+            {
                 return
             }
             reason = "\(status.warnings), \(logins)"

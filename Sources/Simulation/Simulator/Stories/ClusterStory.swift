@@ -51,7 +51,7 @@ package class ClusterStory {
 
     func problems() throws(Failure) -> [Problem] {
         guard case .status(let status)? = try require(.getStatus(GetStatus())).result else { return [] }
-        return status.problems
+        return status.problems.filter { !$0.asksForBackups }
     }
 
     func newValue() -> SecretBox { SecretBox(SecretBytes(copying: Bytes(utf8: "value-\(world.now)"))) }

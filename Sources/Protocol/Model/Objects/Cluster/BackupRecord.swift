@@ -28,6 +28,12 @@ public struct NoteBackup: Message {
     public var reason = ""
     /// For a rehearsal: when the rehearsed backup was taken; zero: now.
     public var taken = Timestamp.zero
+    /// For a stored backup: the time of its last entry. Level 14, like the next fields.
+    public var through = Timestamp.zero
+    /// The stored backup is in the file system of a manager's state directory.
+    public var isBesideState = false
+    /// A manager's report of its own folder; the other fields are then unset.
+    @Boxed public var automatic: AutomaticBackup?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -45,6 +51,9 @@ public struct NoteBackup: Message {
         try coder.uint64(2, "index", &index)
         try coder.string(3, "reason", &reason)
         try coder.uint64(4, "taken", &taken)
+        try coder.uint64(5, "through", &through)
+        try coder.bool(6, "is_beside_state", &isBesideState)
+        try coder.message(7, "automatic", &_automatic)
         try coder.unknown(&unknown)
     }
 }
@@ -63,6 +72,12 @@ public struct BackupRecord: Message {
     public var restorable = Timestamp.zero
     /// The first of the failures since the last stored backup; zero: there is none.
     public var failingSince = Timestamp.zero
+    /// The time of the last entry in the last stored backup. Level 14, like the next fields.
+    public var through = Timestamp.zero
+    /// The same for the last backup that is not beside a manager's state; 0: there is none.
+    public var elsewhereThrough = Timestamp.zero
+    /// The latest report of each manager.
+    public var automatic: [AutomaticBackup] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -77,6 +92,9 @@ public struct BackupRecord: Message {
         try coder.string(6, "failure", &failure)
         try coder.uint64(7, "restorable", &restorable)
         try coder.uint64(8, "failing_since", &failingSince)
+        try coder.uint64(9, "through", &through)
+        try coder.uint64(10, "elsewhere_through", &elsewhereThrough)
+        try coder.messages(11, "automatic", &automatic)
         try coder.unknown(&unknown)
     }
 }

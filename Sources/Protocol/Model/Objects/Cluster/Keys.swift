@@ -96,6 +96,8 @@ public struct LockPolicy: Message {
     public var noPeerUnlock = false
     /// No operator has seen any unlock key yet, so keyrings stay unlocked: nobody could open them.
     public var unseen = false
+    /// Absent: the cluster has none. Level 14.
+    @Boxed public var recoveryKey: RecoveryKey?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -109,6 +111,7 @@ public struct LockPolicy: Message {
         try coder.message(5, "passphrase", &passphrase)
         try coder.bool(6, "no_peer_unlock", &noPeerUnlock)
         try coder.bool(7, "unseen", &unseen)
+        try coder.message(8, "recovery_key", &_recoveryKey)
         try coder.unknown(&unknown)
     }
 }

@@ -15,6 +15,8 @@ public struct NodeLock: Message {
     public var command = false
     /// Why the unlock command would not open it.
     @Boxed public var commandFault: Fault?
+    /// The recovery key opens it. Level 14.
+    public var recoveryKey = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -29,6 +31,7 @@ public struct NodeLock: Message {
         try coder.bool(6, "file_is_credential", &fileIsCredential)
         try coder.bool(7, "command", &command)
         try coder.message(8, "command_fault", &_commandFault)
+        try coder.bool(9, "recovery_key", &recoveryKey)
         try coder.unknown(&unknown)
     }
 }

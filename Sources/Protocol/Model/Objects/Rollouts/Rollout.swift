@@ -109,6 +109,8 @@ public struct VersionChange: Message {
     public var retiresOld = false
     /// For a registry login. Level 13.
     public var trial = LoginTrial.unspecified
+    /// A stack's `file:` gives the value. Level 14.
+    public var isFromFile = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -129,6 +131,7 @@ public struct VersionChange: Message {
         try coder.bool(12, "checks", &checks)
         try coder.bool(13, "retires_old", &retiresOld)
         try coder.enumeration(14, "trial", &trial)
+        try coder.bool(15, "is_from_file", &isFromFile)
         try coder.unknown(&unknown)
     }
 }

@@ -81,6 +81,11 @@ public struct StoredVersion: Message {
         get { if case .detailed(let details) = rare { details.loggedBy } else { [] } }
         set { if newValue != loggedBy { rare.details.loggedBy = newValue } }
     }
+    /// A deploy has found this value in a stack's `file:`. Level 14.
+    @inlinable public var isFromFile: Bool {
+        get { if case .detailed(let details) = rare { details.isFromFile } else { false } }
+        set { if newValue != isFromFile { rare.details.isFromFile = newValue } }
+    }
     public var unknown = UnknownFields()
 
     /// Most versions have none of these. Behind one pointer, they halve the room of a version and the cost of its copy.
@@ -100,6 +105,7 @@ public struct StoredVersion: Message {
         @usableFromInline @Boxed var obtained: Obtained?
         @usableFromInline var certificateWarning = Timestamp.zero
         @usableFromInline var loggedBy: [String] = []
+        @usableFromInline var isFromFile = false
 
         @usableFromInline
         init() {}
@@ -120,6 +126,7 @@ public struct StoredVersion: Message {
             try coder.message(20, "template", &_template)
             try coder.uint64(21, "certificate_warning", &certificateWarning)
             try coder.strings(22, "logged_by", &loggedBy)
+            try coder.bool(23, "is_from_file", &isFromFile)
         }
     }
 
