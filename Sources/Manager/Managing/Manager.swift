@@ -107,8 +107,8 @@ package final class Manager {
     /// Since when this manager has been elected without all of the cluster's keys.
     private var lacksKeysSince: Moment?
     private(set) var isStopped = false
-    /// The store's time and last member when this manager began to lead; `nil`: it has had other members since.
-    private var knownAlone: (time: Timestamp, lastMember: MemberID)?
+    /// The store's time, index and last member when this manager began to lead; `nil`: it has had other members since.
+    private var knownAlone: (time: Timestamp, index: Index, lastMember: MemberID)?
 
     /// How often the leader's work is checked against the state, and waiting requests are retried.
     private static let tickInterval = Duration.milliseconds(100)
@@ -251,7 +251,7 @@ package final class Manager {
             return
         }
         guard !hasOlderStore else { return raiseOlderStore() }
-        knownAlone = store.cluster.map { (store.time, $0.lastMember) }
+        knownAlone = store.cluster.map { (store.time, store.index, $0.lastMember) }
         leadership = Leadership(self)
         leadership?.startLeading()
         requestAlarm.wakeAt(now)
@@ -295,9 +295,10 @@ extension Manager {
     ///
     /// If it joined after everything that this manager knew when it began to lead alone, this manager was started from
     /// an old copy of its state. It would lead a second cluster, and lose every change made there. Member numbers only
-    /// grow, and the certificate's time is signed.
+    /// grow, and the certificate's time and entry are signed. Its time has only whole seconds.
     package func managerTurnedAway(_ other: CertifiedNode, member: MemberID) {
-        guard let knownAlone, member > knownAlone.lastMember, other.issuedAt > knownAlone.time.seconds,
+        guard let knownAlone, member > knownAlone.lastMember,
+            other.issuedAt > knownAlone.time.seconds || other.revision > knownAlone.index,
             ReplicatedStore.areOfSameBootstrap(member, identity.member)
         else { return }
         haltProcess(Failure(missing: other.nodeID, fromCopy: stateDirectory))
