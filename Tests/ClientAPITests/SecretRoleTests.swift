@@ -93,7 +93,7 @@ import Wire
             return secret.ownReplacement ?? (secret.leakOption.isEmpty ? "usual" : secret.leakOption)
         case .backup:
             try scene.replaceAfterBackup(isLeaked: secret.traits.takes.leak)
-            return team.problems(.backupOutdated).contains(.backupBeforeRevocation) ? "outdated" : "kept"
+            return team.problems(.backupOutdated).allSatisfy { $0.object?.name == "elsewhere" } ? "kept" : "outdated"
         }
     }
 
@@ -157,7 +157,7 @@ import Wire
         for (level, isLeaked) in [(FeatureLevel.own, false), (FeatureLevel.previous, true)] {
             let scene = try RoleScene(.signingKey, level: level)
             try scene.replaceAfterBackup(isLeaked: isLeaked)
-            #expect(!scene.team.problems(.backupOutdated).contains(.backupBeforeRevocation))
+            #expect(scene.team.problems(.backupOutdated).allSatisfy { $0.object?.name == "elsewhere" })
         }
     }
 
