@@ -220,7 +220,7 @@ let targets: [Target] = [
         "HostAccess", "Meanings", "Model", "NameService", "Networking", "Platform", "Supervision", "Text", "Wire"),
     module(
         "Sources/Runners/HookRunning", "Bytes", "DockerJSON", "DriverContract", "HostAccess", "HostNetworking",
-        "Masking", "Model", "Platform", "TaskHelper", "Wire"),
+        "Masking", "Model", "Platform", "TaskHelper", "Text", "Wire"),
 
     module("Sources/Host/Platform", "Bytes", "Cryptography", "DriverContract", "Meanings", "Model", "Wire"),
     module("Sources/Host/Linux", "Bytes", "CLinux", "CUV", "Cryptography", "Meanings", "Model", "Platform", "Wire"),

@@ -66,35 +66,28 @@ struct ClusterUpTests {
         #expect(try !hosts.must(1, "conclave service ps web").contains("Failed"))
     }
 
-    @Test func `on a terminal, it asks whether to lock the managers, and overwrites no other key`() throws {
+    @Test func `on a terminal, it ends with a recovery key, and turns autolock on only if the file says so`() throws {
         let hosts = try BootedHosts(1)
         defer { hosts.tearDown() }
         let file = "{package: \(Packages.name(revision: 1)), ssh-config: ssh_config, managers: {m1: 10.0.0.11}}"
         try hosts.must(0, "cat >hosts.yaml; echo other >unlock.key", input: file)
-        func answer(_ keys: String) throws -> String { try hosts.must(0, "script -qec '\(up)' /dev/null", input: keys) }
         func seen(_ words: String) -> String {
             "timeout 300 sh -c \"until grep -q '\(words)' screen; do sleep 0.2; done\""
         }
         func isLocking() throws -> Bool {
             try hosts.must(1, "conclave status --format '{{.Keys.Autolock}}'") == "true\n"
         }
-        let question = "Lock the managers, and save the key in unlock-2.key? [y/N]"
 
-        let keys =
-            "\(seen("Enter the key")); grep -om1 'CNCLR-[0-9A-Za-z-]*' screen; \(seen("Lock the managers")); echo"
-        let declined = try hosts.must(0, ": >screen; (\(keys)) | timeout 600 script -qfec '\(up)' screen")
+        let keys = "\(seen("Enter the key")); grep -om1 'CNCLR-[0-9A-Za-z-]*' screen; \(seen("is healthy"))"
+        let screen = try hosts.must(0, ": >screen; (\(keys)) | timeout 600 script -qfec '\(up)' screen")
         #expect(try hosts.must(1, "conclave status --format '{{.HasRecoveryKey}}'") == "true\n")
-        #expect(declined.contains(question) && declined.contains("--autolock=true"), "\(declined)")
-        #expect(try !hosts.must(0, up, input: "y\n").contains("[y/N]"))
-        #expect(try !isLocking())
+        #expect(try !screen.contains("[y/N]") && !isLocking(), "\(screen)")
 
-        let accepted = try answer("y\n")
-        #expect(accepted.contains("The managers are locked") && !accepted.contains("CNCLK"), "\(accepted)")
-        #expect(!accepted.contains("--autolock=true"), "\(accepted)")
+        let locked = try hosts.must(0, "sed -i 's/^{/{unlock-key: unlock-2.key, /' hosts.yaml && \(up)")
+        #expect(locked.contains("The managers are locked") && !locked.contains("CNCLK"), "\(locked)")
         #expect(try isLocking())
         #expect(try hosts.must(0, "cat unlock-2.key") == hosts.must(1, "conclave swarm unlock-key -q"))
-        #expect(try hosts.must(0, "stat -c %a unlock-2.key; cat unlock.key") == "600\nother\n")
-        #expect(try !answer("n\n").contains("[y/N]"))
+        #expect(try hosts.must(0, "stat -c %a unlock-2.key") == "600\n")
 
         try finishStoppedUpgrade(hosts)
     }

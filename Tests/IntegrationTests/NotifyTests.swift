@@ -149,10 +149,13 @@ import Testing
                 == [])
         #expect(try problems(after: "conclave swarm join-token --rotate manager") == ["backup-outdated cluster"])
         #expect(try problems(after: "\(backUp) && conclave authority rotate") == ["backup-outdated cluster"])
-        let revived = ["manager-token", "worker-token", "authority-root"].map { "credential-revived credential \($0)" }
+        let revived = ["manager-token", "worker-token", "authority-root", "other-secrets"].map {
+            "credential-revived credential \($0)"
+        }
         #expect(try problems(after: restore) == revived)
         let review =
             "conclave swarm join-token --rotate manager && conclave problem accept credential-revived worker-token"
+            + " && conclave problem accept credential-revived other-secrets"
         #expect(try problems(after: "\(review) && conclave authority rotate && \(backUp)") == [])
         #expect(try problems(after: restore) == revived)
     }

@@ -23,7 +23,7 @@ struct FrameTypeTests {
     func `snapshots and streams take the bulk lane, and a connection's own frames take both`(type: FrameType) {
         let expected: FrameType.Lane? =
             switch type.rawValue {
-            case 1, 7...9, 11...12, 16, 32...46, 64...65: .control
+            case 1, 7...9, 11...13, 16, 32...46, 64...65: .control
             case 17...19, 48...62, 66...69: .bulk
             default: nil
             }
@@ -44,7 +44,7 @@ struct FrameTypeTests {
     @Test func `frames that may hold a value or a key in the clear are secret`() {
         #expect(
             types(where: \.isSecret) == [
-                .request, .reply, .enrolAnswer, .unlockAnswer, .renewed, .execInput, .execOutput,
+                .request, .reply, .enrolAnswer, .unlockAnswer, .renewed, .holding, .execInput, .execOutput,
             ])
     }
 
@@ -57,7 +57,7 @@ struct FrameTypeTests {
     }
 
     @Test func `a number from a later version is unknown, and is accepted from nobody`() {
-        let type = FrameType(number: 13)
+        let type = FrameType(number: 14)
         #expect(type == .unknown && type.messageName == nil && type.senders.isEmpty)
     }
 }

@@ -15,8 +15,8 @@ import WireTools
         let names = Self.messages.map { MessageSchema($0).name }.sorted()
         #expect(
             names == [
-                "ClusterKeyring", "EnrolAnswer", "EpochKey", "JoinCluster", "Keyring", "LogIn", "PutSecret",
-                "ReplaceSecret",
+                "ClusterKeyring", "EnrolAnswer", "EpochKey", "HeldHalf", "Holding", "JoinCluster", "Keyring", "LogIn",
+                "PutSecret", "ReplaceSecret",
                 "RestoreCluster", "ShownToken", "UnlockAnswer", "UnlockNode", "UserContext",
             ])
     }

@@ -52,7 +52,9 @@ import Wire
         "Driver": "| name options", "RotationSpec": "schedule rollout | seeds hook_options members",
         "VersionChange":
             "note expires recipe rollback version rollout force retire rotate checks retires_old trial is_from_file | along next_rotation",
-        "SourceVersion": "version previous attempt returning trial next templates named accepted | secret_id config_id",
+        "SourceVersion":
+            "version previous attempt returning trial next templates named accepted guarded | secret_id config_id",
+        "ValueGuard": "created era is_renewable is_data_key |",
         "AcceptedKeys": "coming former |",
         "NetworkSpec": "internal attachable options | name labels driver subnet",
         "FileTarget": "name uid gid mode variable |", "Reaction": "verify signal command restart timeout_ms silent |",

@@ -20,6 +20,7 @@ extension AgentDriver {
         case .register(var message):
             stamp(&message.tasks)
             stamp(&message.held)
+            stamp(&message.guarded)
             sendSessionMessage(.register, message)
         case .heartbeat(let message): sendSessionMessage(.heartbeat, message)
         case .acknowledge(var message):
@@ -91,6 +92,14 @@ extension AgentDriver {
             let id = held[index].taskID
             held[index].protection = taskFiles.protection(
                 of: id, program: Int32(clamping: agent.task(id)?.status.pid ?? 0))
+        }
+    }
+
+    /// Fills in where the host has each file.
+    private func stamp(_ files: inout [GuardedFile]) {
+        for (index, file) in files.enumerated() {
+            guard let folder = driven[file.taskID]?.launch?.secretsDirectory else { continue }
+            files[index].path = folder + "/" + (agent.task(file.taskID)?.path(of: file.secretID) ?? "")
         }
     }
 
@@ -271,6 +280,7 @@ extension AgentDriver {
             switch result {
             case .success:
                 taskFiles.wipeFiles(id)
+                maskLog(of: id)
                 stepAgent(.runner(id, .cleaned))
             case .failure(let error):
                 // An engine that is away, as it is early in a boot, is logged once for all tasks.

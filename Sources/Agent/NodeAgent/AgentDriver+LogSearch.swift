@@ -76,7 +76,9 @@ extension AgentDriver {
     }
 
     private func reportLogged(_ values: [LoggedValue], by id: TaskID) {
-        if !values.isEmpty { stepAgent(.runner(id, .logged(values))) }
+        guard !values.isEmpty else { return }
+        noteLoggedValue(of: id)
+        stepAgent(.runner(id, .logged(values)))
     }
 
     /// - Parameter counted: earlier lines don't count against `limit`.

@@ -99,14 +99,20 @@ extension AgentDriver {
     ) {
         // The runner may keep its reader for a while, and these closures have values.
         var open: (take: ([LogLine]) -> Bool, done: (String?) -> Void)? = (take, done)
+        var entry = driven[id]
         var reading: (any LogReading)?
         var timer: (any Platform.Timer)?
         func finish(_ failure: String?) {
             reading.take()?.stopReading()
             timer.take()?.cancel()
-            open.take()?.done(failure)
+            guard let done = open.take()?.done else { return }
+            done(failure)
+            guard let entry = entry.take() else { return }
+            entry.logReads -= 1
+            if entry.logReads == 0 { withExtendedLifetime(entry) { entry.afterLogReads.take()?() } }
         }
-        guard let launch = driven[id]?.launch else { return finish("its node no longer has the task") }
+        entry?.logReads += 1
+        guard let launch = entry?.launch else { return finish("its node no longer has the task") }
         let begun = runner(of: id).logs(launch, query) { event in
             switch event {
             case .lines(let lines, _, _): if open?.take(lines) == false { finish(nil) }

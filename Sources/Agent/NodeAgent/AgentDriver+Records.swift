@@ -32,7 +32,7 @@ extension AgentDriver {
 
     /// A record can wait if only its versions, its health or a state before running are out of date: an agent that does
     /// not know of the latest version is sent it again. So a rollout to many tasks never waits for the disk.
-    private func writeLater(noteOf id: TaskID) {
+    func writeLater(noteOf id: TaskID) {
         lateNotes.insert(id)
         guard noteTimer == nil else { return }
         noteTimer = environment.time.after(.seconds(1)) { [weak self] in self?.writeLateRecords() }

@@ -274,6 +274,7 @@ package final class AgentDriver {
             if case .runner(let task, .program(.ended(let code, _))) = event {
                 endLogSearch(of: task)
                 keepLastOutput(of: task, code: code)
+                keepPrintableValues(of: task)
             }
             let effects = working(on: event.task) {
                 agent.step(event, at: environment.time.now, time: environment.time.wallClock)

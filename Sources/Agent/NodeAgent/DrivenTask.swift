@@ -43,6 +43,11 @@ final class DrivenTask {
     /// The search for values in the log of the running task, and the timer of its next look.
     var logSearch: LogSearch?
     var logSearchTimer: (any Platform.Timer)?
+    /// The node's own reads of the log that are under way, and what waits for their end.
+    var logReads = 0
+    var afterLogReads: (() -> Void)?
+    /// Held from the program's end until its log is masked.
+    var printable = PrintableValues()
 
     // Saved logins.
     /// `nil`: the leader has not asked for any, or the program has ended.

@@ -156,7 +156,7 @@ final class TaskRecords {
         return gone
     }
 
-    private static func removeLog(_ log: String, _ files: any Files) {
+    static func removeLog(_ log: String, _ files: any Files) {
         for suffix in ["", ".times"] { _ = try? files.remove(log + suffix) }
     }
 

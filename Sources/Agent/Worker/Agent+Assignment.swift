@@ -20,7 +20,7 @@ extension Agent {
         }
         parts.append(contentsOf: assignment.changes)
         if assignment.more { return }
-        let changes = parts
+        let changes = heldBack.isEmpty ? parts : parts.filter { !isHeldBack($0) }
         parts = []
         let rows = changes.compactMap { if case .networkRow(let row) = $0.thing { row } else { nil } }
         if !rows.isEmpty { effects.append(.view(rows, beginsSession: assignment.kind == .complete)) }
@@ -37,7 +37,7 @@ extension Agent {
 
     /// Removes the tasks and configs that a complete assignment does not name.
     private mutating func removeAbsent(_ changes: [AssignmentChange], at now: Moment, _ effects: inout [Effect]) {
-        var named: Set<TaskID> = []
+        var named = heldBack
         var namedConfigs: Set<ConfigKey> = []
         for change in changes {
             if case .task(let task) = change.thing { named.insert(task.id) }

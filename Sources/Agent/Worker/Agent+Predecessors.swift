@@ -4,13 +4,15 @@ import Model
 // program still runs. Only the node knows when that has ended (M2).
 
 extension Agent {
-    /// Whether a task that was asked to stop still holds something that `held` needs.
+    /// Whether a task that was asked to stop, or is held back, still holds something that `held` needs.
     ///
     /// An engine may keep a container's address and ports until it is removed, but gives them to the next one only at its
     /// start. So the successor is prepared while the old container is being removed.
     func awaitsPredecessor(_ held: HeldTask) -> Bool {
-        ending.contains { id in
-            guard let old = tasks[id], old.task.kind != .grant, held.task.kind != .grant else { return false }
+        (heldBack.isEmpty ? ending : ending.union(heldBack)).contains { id in
+            guard let old = tasks[id], old.phase != .cleaned, old.task.kind != .grant, held.task.kind != .grant else {
+                return false
+            }
             let sharesEndpoint = old.task.sharesEndpoint(with: held.task)
             guard held.phase == .accepted else { return sharesEndpoint }
             guard old.mayHoldValues else { return false }

@@ -23,6 +23,7 @@ extension Agent {
         register.description = description
         register.sealKey = sealKey
         register.demands = grants.demands
+        register.guarded = guardedFiles
         grants.owesDemands = false
         grants.refusals = [:]
         // Statuses that do not fit, and later changes, are reported in the new session.
@@ -48,6 +49,7 @@ extension Agent {
         proofs = []
         withdrawn = []
         reporting = 0
+        holdBackTasks(after: answer)
         extendLease(milliseconds: answer.leaseMilliseconds)
         updateManagers(answer.managers, &effects)
     }
@@ -56,6 +58,7 @@ extension Agent {
         guard session == .active(answer.session) else { return hangUpOnViolation(at: now, &effects) }
         extendLease(milliseconds: answer.leaseMilliseconds)
         updateManagers(answer.managers, &effects)
+        reviewHeldBackTasks(after: answer)
         // Tasks that waited for the lease can start now.
         for id in order where tasks[id]?.phase == .ready { advanceTask(id, at: now, &effects) }
     }

@@ -191,6 +191,10 @@ package struct Agent {
     var answerDue: Moment?
     /// Whether the description changed since the last `Register`.
     var owesDescription = false
+    /// When the cluster was last restored or recovered; `nil`: no leader has said yet.
+    var era: Timestamp?
+    /// The tasks with a value that a restored cluster may lack. Assignments don't change them.
+    var heldBack: Set<TaskID> = []
 
     // The assignment.
     var applied: UInt64 = 0

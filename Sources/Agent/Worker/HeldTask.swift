@@ -125,7 +125,11 @@ package struct HeldTask: Sendable {
     /// present values again.
     package var quotableValues: [SecretBox]? {
         guard !formerValues.isIncomplete, !templates.formerForms.isIncomplete, hasShownValues else { return nil }
-        return values.flatMap(\.quotable) + formerValues.all + templates.quotableForms
+        return knownQuotableValues
+    }
+
+    package var knownQuotableValues: [SecretBox] {
+        values.flatMap(\.quotable) + formerValues.all + templates.quotableForms
     }
 
     /// Whether the node has the values that the task's files show.

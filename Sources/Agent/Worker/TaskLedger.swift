@@ -82,6 +82,7 @@ package struct TaskLedger: Sendable {
 
     private func line(of source: Source) -> HeldVersion? {
         guard var line = offeredLines[source] ?? shownLines[source] else { return nil }
+        line.guarded = nil
         line.shown = showing[source]?.version ?? 0
         opens.stamp(&line, showing: line.shown)
         if let obstacle, !line.confirmed, line.stage != .failed { line.fault = obstacle }
@@ -103,6 +104,7 @@ package struct TaskLedger: Sendable {
             shownLines[line.source] = line
             showing[line.source] = SourceVersion(line.source, line.version)
             showing[line.source]?.accepted = line.accepted
+            showing[line.source]?.guarded = line.guarded
             if line.isTemplate { showing[line.source]?.templates = [line.version] }
         }
         oweNotice(of: unnotified)
@@ -325,6 +327,7 @@ package struct TaskLedger: Sendable {
             if version.trial, line.verified == .zero { line.confirmed = false }
             line.isTemplate = version.isTemplate
             line.accepted = version.accepted
+            line.guarded = version.guarded
             line.attempt = max(line.attempt, version.attempt)
             shownLines[source] = line
             if line != old { changed.insert(source) }

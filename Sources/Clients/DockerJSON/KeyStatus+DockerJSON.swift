@@ -12,6 +12,7 @@ extension KeyStatus {
             "OldKeys": .array(oldKeys.map { ["Kind": .string($0.kind.word), "Epoch": JSON($0.epoch)] }),
             "Purge": JSON(purge.rawValue), "Nodes": JSON(nodes), "NodesOnRoot": JSON(nodesOnRoot),
             "NodesOnLink": JSON(nodesOnLink), "NodesAway": JSON(nodesAway), "Behind": behind.dockerJSON,
+            "Lock": .bool(!noDefaultLock), "RootWasUnlocked": .bool(rootWasUnlocked),
             "Autolock": .bool(autolock), "PeerUnlock": .bool(peerUnlock), "Passphrase": .bool(passphrase),
             "CertificateSeconds": JSON(certificateSeconds),
         ]

@@ -42,3 +42,10 @@ package func becomeProgram(_ words: [String]) -> SystemError {
     withExtendedLifetime(arguments) { _ = unsafe execvp(words[0], arguments.base) }
     return SystemError("execute", words[0], code: errno)
 }
+
+/// The absolute form of `path`, with every link followed; `nil`: it leads nowhere, and `errno` says why.
+package func realPath(of path: String) -> String? {
+    guard let resolved = unsafe realpath(path, nil) else { return nil }
+    defer { unsafe free(resolved) }
+    return unsafe String(cString: resolved)
+}

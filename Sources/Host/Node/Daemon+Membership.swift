@@ -243,6 +243,7 @@ extension Daemon {
     /// A user who has seen the command fail must not find the node in a cluster after its next start.
     private func stayOutside(_ failure: Failure, _ done: (Result<Reply, Failure>) -> Void) {
         phase = .outside
+        halves.take()?.stopHolding()
         try? state.discardNode()
         done(.failure(failure))
     }
@@ -338,6 +339,7 @@ extension Daemon {
 
     func leaveCluster(_ requested: LeaveCluster, _ done: @escaping (Result<Reply, Failure>) -> Void) {
         if case .leaving = phase { return done(.failure(alreadyLeaving)) }
+        if halves?.isLeaving == true { return done(.failure(alreadyLeaving)) }
         if let joining, joining.awaitedRow != .none {
             joining.cancelJoining()
             state.joinSeed.destroySeed()
@@ -346,7 +348,12 @@ extension Daemon {
         guard node != nil else {
             return done(.failure(Failure(.denied, "This node is not part of a swarm").because(.notInCluster)))
         }
-        guard let manager = servingManager else { return stepLeave(.asked(.worker, force: requested.force), done) }
+        guard let manager = servingManager else {
+            // A removed node is no longer a holder that anybody counts on.
+            return releaseHalves(force: requested.force || isRemoved, done) { [weak self] in
+                self?.stepLeave(.asked(.worker, force: requested.force), $0)
+            }
+        }
         manager.backUpOnlyCopies { [weak self] in
             guard let self, case .inside = phase, servingManager === manager else {
                 return done(.failure(Failure(.unavailable, "this node has changed meanwhile", try: "again")))
@@ -368,8 +375,28 @@ extension Daemon {
                 }
             case .warnOfQuorum(let why):
                 logger.warning("this manager leaves while the others still count it in the quorum", ["why": why])
-            case .stopNode: stopAndDiscard(node, done)
+            case .stopNode:
+                // A manager that has resigned must not go on as a worker while it waits.
+                node.isLeaving = true
+                phase = .leaving
+                releaseHalves(force: true, done) { [self] in stopAndDiscard(node, $0) }
             case .refuse(let failure): done(.failure(failure))
+            }
+        }
+    }
+
+    /// Has the managers that this node opens do without it, unless it has done so already.
+    ///
+    /// - Parameter proceed: gets `done`, with a warning added; not called if the node must stay.
+    func releaseHalves(
+        force: Bool, _ done: @escaping (Result<Reply, Failure>) -> Void,
+        then proceed: @escaping (@escaping (Result<Reply, Failure>) -> Void) -> Void
+    ) {
+        guard let halves, !halves.isLeaving else { return proceed(done) }
+        halves.releaseHalves(force: force) { result in
+            switch result {
+            case .failure(let failure): done(.failure(failure))
+            case .success(let warning): halves.stopHolding { proceed(Self.addingWarning(warning, to: done)) }
             }
         }
     }
@@ -378,6 +405,8 @@ extension Daemon {
         phase = .leaving
         node.stopWithTasks { [weak self] in
             guard let self else { return }
+            halves = nil
+            hostKeys.memory?.forgetKey()
             phase = .outside
             state.joinSeed.destroySeed()
             do throws(SystemError) {

@@ -28,6 +28,9 @@ package final class Daemon {
     let makeParts: () -> NodeParts
     let version: String
     let state: StateDirectory
+    let hostKeys: HostKeys
+    /// Exists while the daemon has a node, locked or not.
+    var halves: HalfHolder?
     var phase = Phase.outside
     /// The control socket, and those of discovery, the monitor and the volume plugin if there are any.
     private var sockets: [any Listener] = []
@@ -46,12 +49,13 @@ package final class Daemon {
     ///   - fatal: called when the process can't continue.
     package init(
         settings: DaemonSettings, environment: any Environment, logger: Logger, version: String,
-        parts: @escaping () -> NodeParts, fatal: @escaping (Failure) -> Void
+        hostKeys: HostKeys = HostKeys(), parts: @escaping () -> NodeParts, fatal: @escaping (Failure) -> Void
     ) {
         self.settings = settings
         self.environment = environment
         self.logger = logger
         self.version = version
+        self.hostKeys = hostKeys
         makeParts = parts
         self.fatal = fatal
         state = StateDirectory(environment, settings.stateDirectory)
@@ -72,7 +76,7 @@ package final class Daemon {
             tcpListener = try environment.sockets.listen(settings.listen, ListenOptions()) { [weak self] connection in
                 switch self?.phase {
                 case .inside(let node)?: node.links.acceptConnection(connection)
-                case .locked(let locked)?: locked.addressChallenge.answerCaller(connection)
+                case .locked(let locked)?: locked.port.answerCaller(connection)
                 case .outside?, .entering?, .leaving?, nil: connection.abort()
                 }
             }
@@ -143,6 +147,7 @@ package final class Daemon {
         tcpListener?.close()
         for number in clients.keys.sorted() { clients[number]?.closeChannel() }
         if case .locked(let locked) = phase { locked.stopAsking() }
+        halves?.stopHolding()
         guard case .inside(let node) = phase else { return done() }
         phase = .leaving
         if endsTasks { node.stopWithTasks(done) } else { node.stopNode(done) }
@@ -184,13 +189,21 @@ package final class Daemon {
         try enterCluster(identity, keyring)
     }
 
+    func startHolding() {
+        if halves == nil { halves = HalfHolder(in: state.path, overrides: settings.peers, environment, logger) }
+    }
+
     private func enterCluster(_ identity: NodeIdentity, _ keyring: Keyring) throws(Failure) {
         let node = try LocalNode(
             makeParts(), identity: identity, keyring: keyring, state: state, peerAddresses: settings.peers, fatal: fatal
         )
         state.joinSeed.destroySeed()
         node.links.heldLevel = settings.heldLevel
-        node.describeLock = { [unowned self] in describeLock(of: $0) }
+        node.describeAutolock = { [unowned self] in describeAutolock(of: $0) }
+        node.hostKeys = hostKeys
+        startHolding()
+        halves?.node = node
+        node.halves = halves
         phase = .inside(node)
         node.startNode()
         logger.info(

@@ -25,8 +25,8 @@ struct FrameRouter {
         guard frame.type.isAllowed(from: channelEnd.sender) else { return refuseFrame(frame, from: channelEnd) }
         func toAgent() -> AgentDriver? { agent(frame, channelEnd) }
         switch frame.type {
-        // `Peer` and `Multiplexer` have handled these; only a guest's channel carries the two answers.
-        case .welcome, .goodbye, .ping, .pong, .credit, .dialBulk, .enrolAnswer, .unlockAnswer, .unknown:
+        // `Peer` and `Multiplexer` have handled these; only a guest's channel carries the last three.
+        case .unknown, .welcome, .goodbye, .ping, .pong, .credit, .dialBulk, .enrolAnswer, .unlockAnswer, .holding:
             frame.wipeSecret()
 
         case .raft: manager?.receiveRaft(frame, from: channelEnd)

@@ -73,7 +73,7 @@ struct KeyringFile: Sendable {
         try files.remove(path)
     }
 
-    private static func overwrite(_ file: any OpenFile) throws(SystemError) {
+    static func overwrite(_ file: any OpenFile) throws(SystemError) {
         let count = Int(min(try file.size(), 1 << 20))
         try file.write(Bytes([UInt8](repeating: 0, count: count)), at: 0)
         try file.sync()
@@ -84,6 +84,6 @@ extension Keyring {
     /// Whether `old` has a key, or a way to be opened, that this keyring no longer has.
     fileprivate func supersedesKeys(of old: Keyring) -> Bool {
         nodeKey != old.nodeKey || lock != old.lock || fileKey != old.fileKey || commandKey != old.commandKey
-            || !old.logKeys.allSatisfy(logKeys.contains)
+            || !old.openers.allSatisfy(openers.contains) || !old.logKeys.allSatisfy(logKeys.contains)
     }
 }

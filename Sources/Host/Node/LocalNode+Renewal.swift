@@ -116,6 +116,8 @@ extension LocalNode {
     private func stopFormerManager(_ former: Manager) {
         roleChange = .stopping(then: nil)
         manager = nil
+        openers.take()?.stopOpeners()
+        hostKeys.memory?.forgetKey()
         former.handOverAutomaticBackup()
         former.stopManager { [self] in
             guard case .stopping(let then) = roleChange else { preconditionFailure("a role change is out of step") }

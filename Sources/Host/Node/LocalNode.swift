@@ -70,11 +70,15 @@ final class LocalNode {
     private var awaited: NodeID?
     private var leaderWatch = LeaderWatch()
     private var nextHookSearch = Moment.zero
-    /// Describes what unlocks a keyring; the daemon knows its settings.
-    var describeLock: ((Keyring) -> NodeLock)?
+    /// Describes what unlocks a keyring under autolock; the daemon knows its settings.
+    var describeAutolock: ((Keyring) -> NodeLock)?
+    var hostKeys = HostKeys()
+    /// Exists while the node is a manager.
+    var openers: OpenerDriver?
+    var halves: HalfHolder?
     private var onFatal: (Failure) -> Void
     private(set) var isStopped = false
-    private(set) var isLeaving = false
+    var isLeaving = false
     var leaveProcedure: Leave
     var renewal: Renewal
     /// The channel on which a manager last spoke of this node's certificate.
@@ -186,7 +190,8 @@ final class LocalNode {
         }
         discovery.checkDeadlines()
         describeHooks()
-        agent?.describeLock(manager == nil ? nil : describeLock?(holder.keyring))
+        followLock()
+        halves?.followManagers()
         agent?.describeBackups(every: manager == nil ? nil : parts.backups?.every)
         logOverdueCertificate()
         followRole()
@@ -197,6 +202,7 @@ final class LocalNode {
     func stopNode(_ done: @escaping () -> Void) {
         isStopped = true
         agent?.shutDown()
+        openers.take()?.stopOpeners()
         links.closeAllLinks()
         channel = nil
         programs = nil

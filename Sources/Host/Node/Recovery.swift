@@ -39,12 +39,17 @@ package final class Recovery {
     private let state: StateDirectory
     private let identity: NodeIdentity
     private let keyring: Keyring
+    /// Whether the daemon may need a key when it starts, as the recovery has.
+    package private(set) var needsKey = false
 
     /// Takes the lock of a manager's state directory `path`.
     ///
     /// - Parameter unlock: the recovery key, the unlock key, the passphrase or the unlock file's content, if the manager is locked.
+    /// - Parameter memory: has the key if the manager has run since the host's boot.
     /// - Throws: `Failure`: `conflict` while a daemon runs on it.
-    package init(_ environment: any Environment, state path: String, unlock: SecretBox? = nil) throws(Failure) {
+    package init(
+        _ environment: any Environment, state path: String, unlock: SecretBox? = nil, memory: (any BootMemory)? = nil
+    ) throws(Failure) {
         self.environment = environment
         var isThere = false
         do throws(SystemError) {
@@ -64,12 +69,17 @@ package final class Recovery {
         }
         let loaded: (NodeIdentity, Keyring)?
         do throws(Failure) { loaded = try state.loadNode() } catch  where error.code == .locked {
-            guard let unlock else {
-                throw Failure(
-                    .locked, "the manager is locked",
-                    try: "--unlock-file with its recovery key, unlock key or passphrase")
+            let slots = try state.readLock().slots
+            let remembered = memory?.bootKey.flatMap { key in slots.contains { $0.isOpened(by: key) } ? key : nil }
+            needsKey = remembered == nil
+            if let remembered {
+                loaded = try state.loadNode(slotKey: remembered)
+            } else if let unlock {
+                loaded = try state.loadNode(slotKey: try KeySlot.findKey(for: unlock, among: slots))
+            } else {
+                let keys = slots.contains(where: \.isOpener) ? "" : ", unlock key or passphrase"
+                throw Failure(.locked, "the manager is locked", try: "--unlock-file with its recovery key\(keys)")
             }
-            loaded = try state.loadNode(slotKey: try KeySlot.findKey(for: unlock, among: try state.readLock().slots))
         }
         guard let (identity, keyring) = loaded else {
             throw Failure(.notFound, "there is no node state in \(path)", try: "--state-dir")

@@ -353,7 +353,7 @@ final class StateDirectory {
             try files.rename(name, to: pathOf("left"))
             try files.syncDirectory(path)
         }
-        for name in try files.list(path) where name.hasPrefix("keyring") || name.hasPrefix("unlock") {
+        for name in try files.list(path) where ["keyring", "unlock", HalvesFile.name].contains(where: name.hasPrefix) {
             try KeyringFile.destroy(pathOf(name), files)
         }
         for file in [pathOfCopy("identity"), pathOf(AutomaticBackups.markName)] where try files.status(file) != nil {

@@ -8,35 +8,8 @@ import Platform
 ///
 /// The asked manager dials the address, and the daemon there names the key of its requests, which is new at each start.
 /// A connection's source would not do: routes and address translation change it, and it has no listening port.
-package final class AddressChallenge {
-    private let question: Bytes
-    private let key: PublicKey
-    private let environment: any Environment
-    /// The newest callers, whose questions may be incomplete.
-    private var callers: [any Connection] = []
-
-    /// A further caller evicts the oldest.
-    private static let maxCallers = 64
-
-    /// The locked manager's end.
-    package init(of node: NodeID, key: PublicKey, _ environment: any Environment) {
-        question = Self.makeQuestion(for: node)
-        self.key = key
-        self.environment = environment
-    }
-
-    /// Answers a connection to the locked manager's port. Anything but the question is met with a reset.
-    package func answerCaller(_ connection: any Connection) {
-        if callers.count >= Self.maxCallers { callers.removeFirst().abort() }
-        callers.append(connection)
-        Expectation.expectBytes(question, from: connection, environment) { [self] isMet in
-            callers.removeAll { $0 === connection }
-            guard isMet else { return connection.abort() }
-            connection.write([key.bytes])
-            connection.close()
-        }
-    }
-
+/// `LockedPort` is the locked manager's end.
+package enum AddressChallenge {
     /// Dials each address in turn; `done` learns whether the daemon at one of them asks with `key`.
     package static func locateAsker(
         _ node: NodeID, key: PublicKey, at addresses: ArraySlice<SocketAddress>, _ environment: any Environment,
@@ -50,12 +23,12 @@ package final class AddressChallenge {
                 connection.abort()
                 if isMet { done(true) } else { tryNext() }
             }
-            connection.write([makeQuestion(for: node)])
+            connection.write([makeQuestion(for: node).encoded()])
         }
     }
 
-    private static func makeQuestion(for node: NodeID) -> Bytes {
-        LinkHello(purpose: .locate, epoch: 0, handle: Handle(reusing: node)).encoded()
+    static func makeQuestion(for node: NodeID) -> LinkHello {
+        LinkHello(purpose: .locate, epoch: 0, handle: Handle(reusing: node))
     }
 }
 

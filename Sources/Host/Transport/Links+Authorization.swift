@@ -37,10 +37,11 @@ extension Links {
         guard let events, events.isManager else { return nil }
         let key: SecretBox
         switch hello.purpose {
-        case .node, .readmit:
+        case .node, .readmit, .pair:
             guard let linkKey = events.linkKey(hello.epoch) else { return nil }
             let ticketKey = linkKey.lend { LinkTicket(handle: hello.handle, linkKey: $0).key }
-            key = hello.purpose == .node ? ticketKey : SealedKeyring.deriveReadmissionKey(from: ticketKey)
+            key = hello.purpose == .readmit ? SealedKeyring.deriveReadmissionKey(from: ticketKey) : ticketKey
+        case .hold: return events.holdersSlot(of: hello.handle).map { ($0.sharedKey, .ofHeldManager) }
         case .locate: return nil
         case .user: key = UserLink.sharedKey(of: identity.clusterID)
         case .join:
@@ -90,12 +91,12 @@ extension Links {
         switch hello.purpose {
         case .join:
             return peer.enrol = try PeerAuthorizer.authorizeJoiner(payload, key: key, at: environment.time.wallClock)
-        // The pre-shared key has proved all that a locked manager can prove.
-        case .unlock, .readmit: return
+        // The pre-shared key has proved all that a locked manager, or a holder that may be one, can prove.
+        case .unlock, .readmit, .hold: return
         // The store looks up the key's user later.
         case .user: return
         case .locate: throw .refused
-        case .node: break
+        case .node, .pair: break
         }
         guard let events else { throw .refused }
         let verdict = PeerAuthorizer(own: identity).authorizeInitiator(

@@ -20,6 +20,12 @@ package protocol LinksEvents: AnyObject, NodeTable {
     func unlockAsked(by node: NodeID, epoch: UInt32, peer: Peer)
     /// A locked manager asks whether it was demoted; it gets one answer.
     func readmissionAsked(with ticket: Handle, peer: Peer)
+    /// The slot of a pair that this manager has with a holder.
+    func holdersSlot(of pair: Handle) -> KeySlot?
+    /// A node has connected to ask for a half of this manager's key; it gets one answer.
+    func halfAsked(by peer: Peer)
+    /// A holder has connected. Its channel stays open, and belongs to the callee.
+    func holderArrived(_ peer: Peer, of pair: Handle)
     /// A manager without a record in the node table was refused.
     func managerTurnedAway(_ manager: CertifiedNode, _ peer: Peer)
     func linkOpened(_ peer: Peer)
@@ -34,6 +40,9 @@ package protocol LinksEvents: AnyObject, NodeTable {
 }
 
 extension LinksEvents {
+    package func holdersSlot(of pair: Handle) -> KeySlot? { nil }
+    package func halfAsked(by peer: Peer) {}
+    package func holderArrived(_ peer: Peer, of pair: Handle) {}
     package var hasUsers: Bool { false }
     package func userArrived(_ peer: Peer) {}
     package func userLeft(_ peer: Peer) {}
@@ -248,6 +257,11 @@ package final class Links: LinkAuthority {
             peer.onMessage = { _ in }
             if let enrol = peer.enrol {
                 events?.joinerArrived(enrol, token: hello.handle, peer: peer)
+            } else if hello.purpose == .hold {
+                events?.holderArrived(peer, of: hello.handle)
+                return
+            } else if hello.purpose == .pair {
+                events?.halfAsked(by: peer)
             } else if hello.purpose == .readmit {
                 events?.readmissionAsked(with: hello.handle, peer: peer)
             } else {

@@ -73,7 +73,7 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     /// Whether this end dialled.
     let isDialler: Bool
     /// Called once, when the handshake is done.
-    var onOpen: (() -> Void)?
+    package var onOpen: (() -> Void)?
     /// Why the channel failed; `nil`: it has not failed, or it ended with a goodbye.
     private(set) var failure: LinkError?
     /// The reason that the other end gave in its goodbye, if any.
@@ -86,7 +86,7 @@ package final class Peer: ChannelEnd, ConnectionEvents {
     package internal(set) var isProvisional = false
     /// A joiner's enrolment request, from its handshake.
     var enrol: Enrol?
-    /// Whether the peer is a joiner or a locked manager, which gets one answer and no link.
+    /// Whether the peer is a joiner, a locked manager or a holder, which gets no link.
     var isGuest: Bool { hello.map { $0.purpose != .node } ?? false }
     /// The credential with which the peer dialled this end.
     package var provenCredential: Credential? {

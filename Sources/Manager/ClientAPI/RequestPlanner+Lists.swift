@@ -98,6 +98,7 @@ extension RequestPlanner {
             var shown = ShownSecret()
             var bare = secret
             for index in bare.versions.indices { bare.versions[index].sealed = Bytes() }
+            bare.leakedDigests = []
             if store.hasStoppedServer(secret) { bare.rotation?.isServerStopped = true }
             shown.secret = bare
             shown.seedOf = Self.shortened(store.seededSecrets(of: secret).map(\.name).sorted())

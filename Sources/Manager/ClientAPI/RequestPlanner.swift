@@ -202,7 +202,10 @@ extension RequestPlanner {
         } else if value.map({ $0.count >= StoreLimits.secretBytes }) ?? true {
             throw Failure(.invalid, "secret data must be larger than 0 and less than \(StoreLimits.secretBytes) bytes")
         }
-        planned.repeatable = held.map { VersionRules.repeatableVersions(of: $0.value, store) } ?? []
+        // `HarmAdmission` compares the value with the exposed versions too.
+        planned.repeatable =
+            held.map { $0.value.versions.filter(\.exposed) + VersionRules.repeatableVersions(of: $0.value, store) }
+            ?? []
         return planned
     }
 

@@ -44,7 +44,11 @@ extension Dispatcher {
         excused.remove(node)
 
         let managers = listManagers(store)
+        unknownValues[node] = register.guarded.filter { $0.encodedSize <= 2 * Limits.sentenceBytes }
+        let heldBack = reviewUnknownValues(of: node, store)
         let answer = Registered {
+            $0.era = store.valueGuards.era
+            $0.heldBack = heldBack
             $0.session = session.id
             $0.number = register.number
             $0.leaseMilliseconds = lease.milliseconds
@@ -110,12 +114,22 @@ extension Dispatcher {
         excused.remove(node)
         firstLapse = min(firstLapse ?? lapse, lapse)
         let managers = listManagers(store)
+        let heldBack = reviewUnknownValues(of: node, store)
         let answer = HeartbeatAnswer {
+            $0.heldBack = heldBack
             $0.session = heartbeat.session
             $0.leaseMilliseconds = lease.milliseconds
             $0.managers = managers
         }
         effects.append(.send(channel, .heartbeatAnswer(answer)))
+    }
+
+    /// Forgets a node's values that the store has caught up with, and returns the tasks with the others.
+    private mutating func reviewUnknownValues(of node: NodeID, _ store: ReplicatedStore) -> [TaskID] {
+        guard let files = unknownValues[node] else { return [] }
+        let unknown = store.wasRecreated ? files.filter { store.valueGuards.isUnknown($0, on: node) } : []
+        unknownValues[node] = unknown.isEmpty ? nil : unknown
+        return Set(unknown.map(\.taskID)).sorted()
     }
 
     private mutating func listManagers(_ store: ReplicatedStore) -> [ManagerAddress] {

@@ -124,6 +124,8 @@ package struct Dispatcher {
     var changedTasks: Set<TaskID> = []
     /// The ledger: which versions tasks hold, and how far they have come with them.
     package internal(set) var held: [TaskID: [HeldVersion]] = [:]
+    /// The values that running tasks have, and the store lacks since a restore.
+    package internal(set) var unknownValues: [NodeID: [GuardedFile]] = [:]
     /// The running tasks in `observed`.
     package internal(set) var runningCount = 0
     var suspects = SuspectServices()

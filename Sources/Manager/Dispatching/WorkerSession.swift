@@ -136,7 +136,8 @@ extension [SourceVersion] {
         guard let sent, sent.count == count else { return true }
         return zip(self, sent).contains {
             $0.version != $1.version || $0.previous != $1.previous || $0.next != $1.next || $0.attempt > $1.attempt
-                || $0.accepted != $1.accepted || $0.trial != $1.trial && task.kind == .grant
+                || $0.accepted != $1.accepted || $0.guarded != $1.guarded
+                || $0.trial != $1.trial && task.kind == .grant
         }
     }
 }

@@ -17,6 +17,8 @@ extension KeyStatus {
         purge = state.purge
         autolock = lock.autolock
         peerUnlock = lock.autolock && !lock.noPeerUnlock
+        noDefaultLock = lock.noDefaultLock
+        rootWasUnlocked = state.unlockedRoot != 0 && state.unlockedRoot == rootEpoch
         passphrase = lock.passphrase != nil
         certificateSeconds = cluster.certificateSeconds
         let root = rootEpoch

@@ -29,13 +29,18 @@ package final class ManagerKeys {
     /// The keys that a job needs to seal values; `nil` until the payload key in use has arrived.
     package func sealer(for state: Cluster?) -> Sealer? {
         guard let keys = cluster, let epoch = state?.payloadEpoch else { return nil }
-        return Sealer(holder.keyring.clusterID, keys: keys, epoch: epoch)
+        let isLasting = !EarlierRules(level: state?.level ?? 0).forgetsLeakedValues
+        return Sealer(holder.keyring.clusterID, keys: keys, epoch: epoch, lastingKey: isLasting ? digestKey : nil)
+    }
+
+    private var digestKey: SecretBox? {
+        if requestKey == nil { requestKey = cluster?.requestKey }
+        return requestKey
     }
 
     /// A digest that only managers can compute, so that a request is bound to its content without revealing it.
     package func digest(of request: Request) -> Bytes {
-        if requestKey == nil { requestKey = cluster?.requestKey }
-        guard let key = requestKey else { return Bytes() }
+        guard let key = digestKey else { return Bytes() }
         let encoded = Request { $0.operation = request.operation }.encodedSecret()
         return unsafe encoded.borrow { content in
             key.lend { key in

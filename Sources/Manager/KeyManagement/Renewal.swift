@@ -117,6 +117,8 @@ package struct Renewal {
                 // This one write makes the former log unreadable, whenever its files are removed.
                 keyring.cluster = nil
                 keyring.lock = nil
+                keyring.openers = []
+                keyring.lockedSince = .zero
                 keyring.logKeys = []
                 keyring.purged = .zero
                 if answer.member != .none { keyring.addLogKey(logKey) }

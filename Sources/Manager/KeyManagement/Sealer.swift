@@ -13,17 +13,20 @@ package struct Sealer: Sendable {
     /// The payload key in use.
     let epoch: UInt32
     let key: SecretBox
+    /// Keys the digests of values, and never rotates; `nil`: the payload key does, as below level 14.
+    let lastingKey: SecretBox?
 
     /// The most random bytes that an envelope or a delivery needs, for IDs, keys and nonces.
     package static let randomBytes = 96
 
     /// `nil`: `keys` have no payload key of `epoch`.
-    package init?(_ clusterID: ClusterID, keys: ClusterKeyring, epoch: UInt32) {
+    package init?(_ clusterID: ClusterID, keys: ClusterKeyring, epoch: UInt32, lastingKey: SecretBox? = nil) {
         guard let key = keys.payloadKeys.key(of: epoch) else { return nil }
         self.clusterID = clusterID
         self.keys = keys
         self.epoch = epoch
         self.key = key
+        self.lastingKey = lastingKey
     }
 
     /// - Parameters:
@@ -43,7 +46,9 @@ package struct Sealer: Sendable {
                     random: &generator)
             }
         }
-        envelope.digest = olderDigest(of: value, secret, among: repeatable) ?? digest(of: value, secret)
+        let equal = olderEnvelope(of: value, secret, among: repeatable)
+        envelope.digest = equal?.digest.copied() ?? digest(of: value, secret)
+        envelope.hasLastingDigest = equal == nil && lastingKey != nil
         envelope.certificateEnd = Timestamp(
             rawValue: UInt64(clamping: unsafe value.borrow { unsafe CertificateEnd.find(in: $0) } ?? 0))
         if envelope.certificateEnd != .zero {
@@ -58,18 +63,21 @@ package struct Sealer: Sendable {
     /// Only those who could open the value can test a guess against its digest, and no two secrets share one.
     private func digest(of value: SecretBox, _ secret: SecretID) -> Bytes {
         let id = secret.bytes
-        let digestKey = key.lend { BLAKE2b.derive(from: $0, input: id, personal: "cncl-same-key") }
+        let digestKey = (lastingKey ?? key).lend { BLAKE2b.derive(from: $0, input: id, personal: "cncl-same-key") }
         let whole = unsafe value.borrow { unsafe BLAKE2b.digest($0, key: digestKey, personal: "cncl-same") }
         return Bytes(Array(whole.bytes.prefix(16)))
     }
 
-    /// The digest of an equal version from before the payload key was rotated, which only opening can recognise.
-    private func olderDigest(of value: SecretBox, _ secret: SecretID, among versions: [StoredVersion]) -> Bytes? {
+    /// An equal version whose digest has another key than a new one, so that only opening can recognise it.
+    private func olderEnvelope(of value: SecretBox, _ secret: SecretID, among versions: [StoredVersion])
+        -> ValueEnvelope?
+    {
         for version in versions.reversed() {
             guard let envelope = try? ValueEnvelope.decode(version.sealed), !envelope.digest.isEmpty,
-                envelope.epoch != epoch || envelope.valueEpoch != 0, envelopeHolds(version.sealed, value, secret)
+                !envelope.hasLastingDigest, lastingKey != nil || envelope.epoch != epoch || envelope.valueEpoch != 0,
+                envelopeHolds(version.sealed, value, secret)
             else { continue }
-            return envelope.digest.copied()
+            return envelope
         }
         return nil
     }

@@ -199,10 +199,7 @@ struct BackupFolder: Sendable {
         }
         guard !isThere else { return }
         // Not every distribution has `/var/backups`.
-        let parent = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
-        if occasion == .automatic, !parent.isEmpty, try files.status(parent) == nil {
-            try files.makeDirectory(parent, mode: 0o755)
-        }
+        if occasion == .automatic { return try files.makeFolderWithParents(path, mode: 0o700) }
         try files.makeDirectory(path, mode: 0o700)
     }
 

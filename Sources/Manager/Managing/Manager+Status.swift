@@ -97,6 +97,7 @@ extension Manager {
             observed.suspects = leadership.suspectServices()
             observed.tasks = leadership.dispatcher.observed
             observed.ledger = leadership.dispatcher.held
+            observed.unknownValues = leadership.dispatcher.unknownValues
             observed.mayHaveTasksBehind = leadership.dispatcher.mayHaveTasksBehind(store)
             observed.begun = leadership.planningBegun ?? wallClock
             observed.ofLinks += leadership.renewals.problems.sorted { $0.key < $1.key }.compactMap { id, problem in

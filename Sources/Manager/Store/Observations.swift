@@ -9,6 +9,8 @@ package struct Observations: Sendable {
     package var tasks: [TaskID: TaskStatus] = [:]
     /// The versions of secrets and configs that each task holds, as its node has reported them.
     package var ledger: [TaskID: [HeldVersion]] = [:]
+    /// The values that running tasks have, and the store lacked when their nodes were last heard.
+    package var unknownValues: [NodeID: [GuardedFile]] = [:]
     package var leader = NodeID.none
     package var reachable: Set<NodeID> = []
     /// Overdue certificates and wrong clocks, in words.

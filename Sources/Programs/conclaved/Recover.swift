@@ -4,6 +4,7 @@ import Glibc
 import Linux
 import Node
 import Platform
+import SecretFiles
 
 import struct Model.Failure
 
@@ -37,6 +38,9 @@ enum Recover {
                 "state-dir", nil, "path", "Directory for the node's state", defaultValue: DaemonOptions().stateDirectory
             ),
             .text(
+                "run-dir", nil, "path", "Directory in memory, where a manager that has run keeps its key",
+                defaultValue: DaemonOptions().runDirectory),
+            .text(
                 "unlock-file", nil, "path", "File with the recovery key, unlock key or passphrase of a locked manager"),
             .boolean("yes", "y", "Do not ask for confirmation"), DaemonOptions.settings.fileFlag,
         ],
@@ -50,7 +54,9 @@ enum Recover {
             } catch {
                 throw Failure(.invalid, "the unlock file can't be read", why: "\(error)")
             }
-            let recovery = try Recovery(environment, state: parsed.text("state-dir") ?? "", unlock: unlock)
+            let memory = BootKeyFile(runDirectory: parsed.text("run-dir") ?? "", environment.files)
+            let recovery = try Recovery(
+                environment, state: parsed.text("state-dir") ?? "", unlock: unlock, memory: memory)
             switch (parsed.has("force-new-cluster"), parsed.has("accept-data-loss")) {
             case (true, false): return try forceNewCluster(recovery, parsed)
             case (false, true): return try acceptLoss(recovery, parsed)
@@ -149,7 +155,8 @@ enum Recover {
         }
         try askConfirmation(parsed)
         try recovery.forceNewCluster(found)
-        Tools.printText("Done. Start conclaved on this host, then: conclave status\n")
+        let unlock = recovery.needsKey ? "If that says that it is locked: conclave swarm unlock\n" : ""
+        Tools.printText("Done. Start conclaved on this host, then: conclave status\n\(unlock)")
         return 0
     }
 

@@ -70,6 +70,9 @@ final class Running {
         settings.gatewayUser = accounts.gatewayUser
         let daemon = Daemon(
             settings: settings, environment: environment, logger: logger, version: programVersion,
+            hostKeys: HostKeys(
+                tpm: SystemdTPM(unlockRunner, environment.files, device: environmentVariable("SYSTEMD_TPM2_DEVICE")),
+                memory: BootKeyFile(runDirectory: options.runDirectory, environment.files)),
             parts: { [self] in makeNodeParts(hookUser: accounts.hookUser) },
             fatal: { [logger] failure in Main.exitWithFailure(failure, logger) })
         self.daemon = daemon

@@ -16,6 +16,10 @@ package struct LinkHello: Equatable, Sendable {
         case locate = 5
         /// From a user; the epoch and the handle are zero.
         case user = 6
+        /// From a node that asks a manager for a half of its key; the handle is its link ticket's.
+        case pair = 7
+        /// From a node that holds such a half, to a manager that may be locked; the handle names their pair.
+        case hold = 8
     }
 
     package var purpose: Purpose

@@ -24,17 +24,23 @@ package struct HiddenRanges {
         ranges = merged[...]
     }
 
+    /// The hidden parts of the stream's next line.
+    mutating func takeRanges(in location: Range<Int>) -> [Range<Int>] {
+        defer { ranges = ranges.drop { $0.upperBound <= location.upperBound } }
+        return ranges.prefix { $0.lowerBound < location.upperBound }.filter { $0.overlaps(location) }
+            .map { $0.clamped(to: location) }
+    }
+
     /// Takes the stream's lines in order.
     ///
     /// - Parameter location: as `ValueFinder.appendLine` has returned it.
     /// - Returns: the line with `***` for each hidden range; `nil`: it has none.
     package mutating func masking(_ line: Bytes, at location: Range<Int>) -> Bytes? {
-        defer { ranges = ranges.drop { $0.upperBound <= location.upperBound } }
-        let hidden = ranges.prefix { $0.lowerBound < location.upperBound }.filter { $0.overlaps(location) }
+        let hidden = takeRanges(in: location)
         guard !hidden.isEmpty else { return nil }
         var shown: [UInt8] = []
         var offset = 0
-        for range in hidden.map({ $0.clamped(to: location) }) {
+        for range in hidden {
             shown += line.slice(offset..<range.lowerBound - location.lowerBound)
             shown += "***".utf8
             offset = range.upperBound - location.lowerBound

@@ -22,7 +22,7 @@ public enum MessageRegistry {
         Unregistered.self, SnapshotOffer.self, SnapshotChunk.self, SnapshotAnswer.self, NodeIdentity.self,
         TaskNote.self, BackupHead.self, ClusterKeysWanted.self, UnlockAnswer.self, RenewalDue.self, Renew.self,
         Renewed.self, UserContext.self, AuthorityState.self, AuthorityStep.self, ShownAuthority.self, NodeLock.self,
-        StackAllowances.self, PastUse.self, ImageQuestion.self, ImageAnswer.self, FormerKey.self,
+        StackAllowances.self, PastUse.self, ImageQuestion.self, ImageAnswer.self, FormerKey.self, Holding.self,
     ]
 }
 

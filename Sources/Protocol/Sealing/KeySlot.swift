@@ -21,6 +21,12 @@ package struct SlotKind: WireEnum {
     package static let command = SlotKind(rawValue: 5)
     /// The cluster's recovery key.
     package static let recovery = SlotKind(rawValue: 6)
+    /// Two halves of a key: the manager's, and another node's.
+    package static let holder = SlotKind(rawValue: 7)
+    /// A secret that this host's TPM decrypts.
+    package static let tpm = SlotKind(rawValue: 8)
+    /// A key that this host keeps in memory until its next boot.
+    package static let boot = SlotKind(rawValue: 9)
     package static let names: [(Int32, String)] = [
         (0, "SLOT_KIND_UNSPECIFIED"),
         (1, "SLOT_KIND_KEY"),
@@ -29,6 +35,9 @@ package struct SlotKind: WireEnum {
         (4, "SLOT_KIND_PEERS"),
         (5, "SLOT_KIND_COMMAND"),
         (6, "SLOT_KIND_RECOVERY"),
+        (7, "SLOT_KIND_HOLDER"),
+        (8, "SLOT_KIND_TPM"),
+        (9, "SLOT_KIND_BOOT"),
     ]
 }
 
@@ -40,8 +49,18 @@ package struct KeySlot: Message {
     package var sealed = Bytes()
     /// For peers: the epoch of the unlock key from which the part and `proof` derive.
     package var epoch: UInt32 = 0
-    /// For peers: the request key, a pre-shared key with which the manager asks them. It opens nothing; 32 bytes.
+    /// For peers and for a holder: the pre-shared key with which the manager proves itself. It opens nothing; 32 bytes.
     package var proof = Bytes()
+    /// For a holder: the node with the other half.
+    package var holder = NodeID.none
+    /// For a holder: the manager's half; 32 bytes.
+    package var half = Bytes()
+    /// For a holder: an entry at which the holder's row existed.
+    package var pairedAt = Index.zero
+    /// For the TPM: the secret of this slot, as `systemd-creds` has encrypted it.
+    package var credential = Bytes()
+    /// For a holder: its name, for people.
+    package var holderName = ""
     package var unknown = UnknownFields()
 
     package init() {}
@@ -52,6 +71,11 @@ package struct KeySlot: Message {
         try coder.bytes(3, "sealed", &sealed)
         try coder.uint32(4, "epoch", &epoch)
         try coder.bytes(5, "proof", &proof)
+        try coder.bytes(6, "holder", &holder)
+        try coder.bytes(7, "half", &half)
+        try coder.uint64(8, "paired_at", &pairedAt)
+        try coder.bytes(9, "credential", &credential)
+        try coder.string(10, "holder_name", &holderName)
         try coder.unknown(&unknown)
     }
 }
@@ -82,6 +106,14 @@ package struct UnlockKey {
 }
 
 extension KeySlot {
+    package init(_ kind: SlotKind, _ publicKey: Bytes) {
+        self.init()
+        self.kind = kind
+        recipient = BackupRecipient { $0.key = publicKey }
+    }
+
+    package func isOpened(by key: AgreementKey) -> Bool { recipient?.key == key.publicKey.bytes }
+
     /// An unlock file must be too long to guess: no Argon2id protects it.
     package static let leastFileBytes = 32
 
@@ -111,8 +143,11 @@ extension KeySlot {
     ///
     /// - Throws: `denied` if it opens none.
     package static func findKey(for text: SecretBox, among slots: [KeySlot]) throws(Failure) -> AgreementKey {
-        func opens(_ key: AgreementKey) -> Bool { slots.contains { $0.recipient?.key == key.publicKey.bytes } }
-        var why = "it is neither this manager's unlock key nor its passphrase"
+        func opens(_ key: AgreementKey) -> Bool { slots.contains { $0.isOpened(by: key) } }
+        var why =
+            slots.contains(where: \.isOpener)
+            ? "it is not a recovery key, which begins with CNCLR-"
+            : "it is neither this manager's unlock key nor its passphrase"
         do throws(KeyText.Mistake) {
             if unsafe text.borrow(RecoveryKeyText.isMeant) {
                 let key = try unsafe text.borrow(RecoveryKeyText.readKey)
@@ -151,19 +186,16 @@ extension KeySlot {
 }
 
 extension Keyring {
-    /// The slots that the lock policy asks for, without their sealed keys; empty: the keyring is not locked.
-    package var wantedSlots: [KeySlot] {
+    /// The slots that the keyring is written with, without their sealed keys; empty: it is not locked.
+    package var wantedSlots: [KeySlot] { isLockedByOpeners ? defaultSlots : autolockSlots }
+
+    /// The slots that autolock asks for; empty: it is not in force.
+    package var autolockSlots: [KeySlot] {
         guard let lock, !lock.unseen, let secret = cluster?.unlockKeys.key(of: lock.epoch) else { return [] }
         let unlock = UnlockKey(secret)
-        func slot(_ kind: SlotKind, _ key: Bytes) -> KeySlot {
-            KeySlot {
-                $0.kind = kind
-                $0.recipient = BackupRecipient { $0.key = key }
-            }
-        }
         var slots = [
-            slot(.key, unlock.slotKey.publicKey.bytes), slot(.key, lock.previousKey), slot(.file, fileKey),
-            slot(.command, commandKey), slot(.recovery, lock.recoveryKey?.key ?? Bytes()),
+            KeySlot(.key, unlock.slotKey.publicKey.bytes), KeySlot(.key, lock.previousKey), KeySlot(.file, fileKey),
+            KeySlot(.command, commandKey), KeySlot(.recovery, lock.recoveryKey?.key ?? Bytes()),
         ]
         slots.append(
             KeySlot {
@@ -171,7 +203,7 @@ extension Keyring {
                 $0.recipient = lock.passphrase
             })
         if !lock.noPeerUnlock {
-            var peers = slot(.peers, AgreementKey(secret: unlock.part(of: nodeID)).publicKey.bytes)
+            var peers = KeySlot(.peers, AgreementKey(secret: unlock.part(of: nodeID)).publicKey.bytes)
             peers.epoch = lock.epoch
             peers.proof = unsafe unlock.requestKey(of: nodeID).borrow { unsafe Bytes($0) }
             slots.append(peers)
@@ -207,7 +239,7 @@ extension SealedKeyring {
 
     /// - Throws: `refused` if `key` opens no slot, or the file was changed.
     package func open(slotKey key: AgreementKey) throws(SealingError) -> Keyring {
-        guard let slot = slots.first(where: { $0.recipient?.key == key.publicKey.bytes }) else { throw .refused }
+        guard let slot = slots.first(where: { $0.isOpened(by: key) }) else { throw .refused }
         var handshake = Handshake(.sealing, as: .responder, prologue: context, local: key, ephemeral: nil)
         let unlockKey: SecretBytes
         do throws(NoiseError) { unlockKey = try handshake.readSecret(slot.sealed) } catch { throw .refused }

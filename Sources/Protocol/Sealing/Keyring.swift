@@ -115,6 +115,10 @@ package struct Keyring: Message {
     package var fileKey = Bytes()
     /// The same for the output of its unlock command.
     package var commandKey = Bytes()
+    /// The slots of the default lock, without their sealed keys.
+    package var openers: [KeySlot] = []
+    /// As `NodeLock.since`.
+    package var lockedSince = Timestamp.zero
     package var unknown = UnknownFields()
 
     package init() {}
@@ -136,6 +140,8 @@ package struct Keyring: Message {
         try coder.uint64(35, "purged", &purged)
         try coder.bytes(36, "file_key", &fileKey)
         try coder.bytes(37, "command_key", &commandKey)
+        try coder.messages(38, "openers", &openers)
+        try coder.uint64(39, "locked_since", &lockedSince)
         try coder.unknown(&unknown)
     }
 }

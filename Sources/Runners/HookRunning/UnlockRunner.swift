@@ -3,7 +3,8 @@ import Model
 import Platform
 import TaskHelper
 
-/// Runs a manager's unlock command as root. Like a hook it has temporary files only in memory, and leaves no process behind.
+/// Runs a manager's unlock command, or `systemd-creds`, as root. Like a hook it has temporary files only in memory, and leaves no
+/// process behind.
 package final class UnlockRunner: UnlockCommands {
     private let host: any Host
     private let limit: Duration
@@ -17,7 +18,11 @@ package final class UnlockRunner: UnlockCommands {
     }
 
     package func runUnlockCommand(_ line: String, done: @escaping (UnlockOutput) -> Void) {
-        var launch = HookLaunch(hook: "", program: "", environment: [], value: nil)
+        runLine(line, input: nil, done: done)
+    }
+
+    func runLine(_ line: String, input: SecretBox?, done: @escaping (UnlockOutput) -> Void) {
+        var launch = HookLaunch(hook: "", program: "", environment: [], value: input)
         launch.collected = [Self.output]
         let process = HookProcess(launch) { end in
             if let fault = end.failure { return done(.failure(fault)) }

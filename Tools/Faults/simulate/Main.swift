@@ -25,6 +25,8 @@ import Simulator
 ///     simulate --login-story EVENTS [--applications NAMES]     one story about logins, such as rotation,silent-daemon
 ///     simulate --login-pairs [--applications NAMES]            every such story of two events, for each application
 ///     simulate --login-stories [--seeds N] [--minutes N]       seeded ones of up to seven events, for N minutes
+///     simulate --lock-story EVENTS [--seed N] [--seeds N]      one story about locked disks, such as new-worker,power-cut
+///     simulate --lock-stories [--seeds N] [--minutes N]        seeded ones of up to nine events, for N minutes
 ///     simulate --quiet [--seed N] [--seeds N] [--minutes N]    a sound cluster sends only heartbeats, for an hour or N minutes
 ///     simulate --lost-messages [--seed N] [--seeds N]          messages fail, and the heartbeats must stop
 ///     simulate --years [--seed N] [--seeds N] [--episodes N]   daemons grow old: clocks jump, keys rotate, roles change
@@ -43,6 +45,7 @@ struct Main {
                simulate (--story EVENT,... | --pairs | --stories) [--minutes N] [--seed N] [--seeds N] [--trace]
                simulate (--login-story EVENT,... | --login-pairs | --login-stories) [--applications NAME,...]
                  [--minutes N] [--seed N] [--seeds N] [--trace]
+               simulate (--lock-story EVENT,... | --lock-stories) [--minutes N] [--seed N] [--seeds N] [--trace]
                simulate (--containers | --signing-keys) [--seconds N] [--seed N] [--seeds N] [--trace]
                simulate --schedules [--days N] [--seed N] [--seeds N]
                simulate (--years | --team) [--episodes N] [--seed N] [--seeds N] [--trace]
@@ -61,6 +64,7 @@ struct Main {
         var isTraced = false
         var story: [StoryEvent] = []
         var loginEvents: [LoginEvent]?
+        var lockEvents: [LockEvent]?
         var applications: [Application]?
         while let name = arguments.popFirst() {
             if name == "--trace" {
@@ -77,6 +81,11 @@ struct Main {
                 kind = name
                 continue
             }
+            if name == "--lock-story" {
+                lockEvents = Stories.readList(arguments.popFirst(), of: "events of a story about locks")
+                kind = name
+                continue
+            }
             if name == "--applications" {
                 applications = Stories.readList(arguments.popFirst(), of: "applications")
                 continue
@@ -85,7 +94,7 @@ struct Main {
                 "explore", "--members", "--cluster", "--lost-node", "--absence", "--greed", "--slow-disks",
                 "--refusals", "--schedules", "--years", "--rollouts", "--containers", "--networks", "--grants",
                 "--sick-nodes", "--signing-keys", "--volumes", "--team", "--lost-leader", "--pairs", "--stories",
-                "--quiet", "--lost-messages", "--login-pairs", "--login-stories",
+                "--quiet", "--lost-messages", "--login-pairs", "--login-stories", "--lock-stories",
             ]
             .contains(name) {
                 kind = name
@@ -113,6 +122,9 @@ struct Main {
             let plots = seeds.lazy.map { [loginEvents, applications] in
                 LoginPlot(events: loginEvents, applications: applications, seed: $0)
             }
+            Stories.play(plots, minutes: minutes, isTraced: isTraced)
+        case "--lock-story", "--lock-stories":
+            let plots = seeds.lazy.map { [lockEvents] in LockPlot(events: lockEvents, seed: $0) }
             Stories.play(plots, minutes: minutes, isTraced: isTraced)
         case "--login-pairs":
             let casts = applications.map { [$0] } ?? Application.allCases.map { [$0] }

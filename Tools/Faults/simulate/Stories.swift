@@ -1,7 +1,7 @@
 import Glibc
 import Simulator
 
-/// Plays stories about data or about logins.
+/// Plays stories about data, logins or locks.
 enum Stories {
     /// Reads an option's names, or lists the valid ones and exits.
     static func readList<Case: CaseIterable & RawRepresentable<String>>(_ text: String?, of noun: String) -> [Case] {
@@ -22,6 +22,13 @@ enum Stories {
     static func play(_ plots: some Sequence<LoginPlot>, minutes: UInt64, isTraced: Bool) {
         play(plots, minutes: minutes, isTraced: isTraced) { plot in
             let story = LoginStory(plot)
+            return ("\(plot)", story.cluster, story.play)
+        }
+    }
+
+    static func play(_ plots: some Sequence<LockPlot>, minutes: UInt64, isTraced: Bool) {
+        play(plots, minutes: minutes, isTraced: isTraced) { plot in
+            let story = LockStory(plot)
             return ("\(plot)", story.cluster, story.play)
         }
     }

@@ -11,7 +11,8 @@ package enum AllMessages {
     package static let types: [any Message.Type] =
         MessageRegistry.messages + [
             Certificate.self, CertificateBody.self,
-            EpochKey.self, ClusterKeyring.self, Keyring.self, SealedKeyring.self, SealedDelivery.self,
+            EpochKey.self, ClusterKeyring.self, Keyring.self, SealedKeyring.self, HeldHalves.self, HeldHalf.self,
+            SealedDelivery.self,
             ValueEnvelope.self, KeySlot.self,
             MemberPosition.self, RaftMessage.self,
             LogEntry.self, LogMark.self, LogRecord.self,

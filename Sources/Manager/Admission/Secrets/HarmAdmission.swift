@@ -3,6 +3,7 @@ import Bytes
 import Model
 import SharedRules
 import Store
+import Wire
 
 /// Refuses two harmful updates that a rollout would not catch, since tasks would accept them: returning to a value that
 /// a compromised node has held, and replacing a valid certificate in use with an expired one. `--force` allows both.
@@ -38,6 +39,7 @@ package enum HarmAdmission {
         _ store: ReplicatedStore
     ) throws(Failure) {
         guard let object, change?.force != true else { return }
+        let leakedDigests = (object as? Secret)?.leakedDigests ?? []
         if let change, change.rollback {
             let first = SourceVersion(object.source, try RolloutRules.rollbackTarget(of: object, change.version, store))
             for target in [first] + (try RolloutRules.rollbackTargets(change.along, beside: object.source, store)) {
@@ -47,19 +49,25 @@ package enum HarmAdmission {
                 try Self.checkUnexposed(version, of: member)
                 try checkCertificate(version, of: member, at, store)
             }
-        } else if let content, object.versions.areAnyExposedOrExpiring {
+        } else if let content, object.versions.areAnyExposedOrExpiring || !leakedDigests.isEmpty {
             let version = VersionRules.makeVersion(0, content, nil, at)
             let same = object.versions.filter { version.hasSameContent(as: $0) }
             guard !same.contains(where: { $0.number == object.completed }) else { return }
             for known in same { try Self.checkUnexposed(known, of: object) }
+            if let digest = try? ValueEnvelope.decode(version.sealed).digest, leakedDigests.contains(digest) {
+                throw exposure("secret \(object.name) has had this value before, and it is exposed")
+            }
             try checkCertificate(version, of: object, at, store)
         }
     }
 
     private static func checkUnexposed(_ version: StoredVersion, of object: some Versioned) throws(Failure) {
-        guard version.exposed else { return }
-        throw Failure(
-            .conflict, "version \(version.number) of secret \(object.name) is exposed",
+        if version.exposed { throw exposure("version \(version.number) of secret \(object.name) is exposed") }
+    }
+
+    private static func exposure(_ message: String) -> Failure {
+        Failure(
+            .conflict, message,
             why: "a node that was reported as compromised held it, or it was replaced as leaked",
             try: "a new value; or, to use this one anyway, --force")
     }

@@ -156,6 +156,7 @@ extension AuditRules {
             (change.subnetPrefix != 0, "default-addr-pool-mask-length \(change.subnetPrefix)"),
             (!change.nodePool.isEmpty, "node-addr-pool \(change.nodePool)"),
             (change.autolock != nil, "autolock \(change.autolock == true)"),
+            (change.defaultLock != nil, "lock \(change.defaultLock == true)"),
             (change.peerUnlock != nil, "peer-unlock \(change.peerUnlock == true)"),
             (change.passphrase != nil, "passphrase set"), (change.removePassphrase, "passphrase removed"),
             (!change.rotate.isEmpty, "new keys wanted"), (change.seenUnlockEpoch != 0, "unlock key shown"),

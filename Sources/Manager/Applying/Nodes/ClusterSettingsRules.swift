@@ -26,6 +26,7 @@ enum ClusterSettingsRules {
             command.subnetPrefix = 0
             command.nodePool = ""
         }
+        if tx.earlier.lacksDefaultLock { command.defaultLock = nil }
         try spec.applyChange(command)
         if spec.effectiveNodePool != tx.store.nodePool { try PoolRules.checkNodePool(spec.effectiveNodePool, tx.store) }
         if command.concernsPools { try tx.store.addressRules.checkPools(of: spec) }
@@ -77,6 +78,7 @@ extension LockPolicy {
     package mutating func applyChange(_ change: ChangeCluster) throws(Failure) {
         autolock = change.autolock ?? autolock
         if let peerUnlock = change.peerUnlock { noPeerUnlock = !peerUnlock }
+        if let defaultLock = change.defaultLock { noDefaultLock = !defaultLock }
         if change.removePassphrase { passphrase = nil }
         if let recipient = change.passphrase {
             guard recipient.isValid, !recipient.salt.isEmpty, recipient.encodedSize < 128 else {

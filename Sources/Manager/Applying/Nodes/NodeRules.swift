@@ -174,6 +174,7 @@ enum NodeRules {
             HomeRules.noticeVolumes(of: &node, after: before, &tx)
             if !tx.earlier.lacksAwaitedNodes { AwaitedNodeRules.noticeAnswer(of: &node, after: before) }
             HomeRules.noticePlaces(of: node, after: before, &tx)
+            LockRules.noticeLock(of: &node, &tx)
             if node != before { tx.put(node) }
             if !tx.earlier.lacksKeptData { KeptDataRules.noticeKeptData(of: node, after: before, &tx) }
             NetworkRules.yieldToEngineNetworks(of: node, &tx)

@@ -253,9 +253,29 @@ extension VersionRules {
             let number = object.versions[index].number
             if number == spared || number == completed || number == previous || needed.contains(number) { continue }
             let credential = object.versions[index].credential
-            if credential == .unspecified || credential == .retired { object.versions.remove(at: index) }
+            guard credential == .unspecified || credential == .retired else { continue }
+            if object.versions[index].exposed, !store.earlier.forgetsLeakedValues {
+                guard rememberLeak(at: index, of: &object) else { continue }
+            }
+            object.versions.remove(at: index)
         }
     }
+
+    /// Keeps the digest of an exposed version that is about to be pruned, so that its value stays refused.
+    ///
+    /// - Returns: `false` if the version must stay, since its digest would not outlast a rotation of the payload key.
+    private static func rememberLeak<Object: Versioned>(at index: Int, of object: inout Object) -> Bool {
+        guard var secret = object as? Secret else { return true }
+        guard let envelope = try? ValueEnvelope.decode(secret.versions[index].sealed), envelope.hasLastingDigest else {
+            return secret.versions.count > StoreLimits.maxVersionsPinned / 2
+        }
+        let digests = secret.leakedDigests.filter { $0 != envelope.digest } + [envelope.digest.copied()]
+        secret.leakedDigests = digests.suffix(mostLeakedDigests)
+        object = secret as? Object ?? object
+        return true
+    }
+
+    private static let mostLeakedDigests = 64
 
     static func checkChange(_ change: VersionChange?) throws(Failure) {
         guard let change else { return }

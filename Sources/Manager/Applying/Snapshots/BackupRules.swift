@@ -5,6 +5,9 @@ import Wire
 /// Records what has become of backups and restores. Backups are stored outside the cluster, so without these records
 /// `status` could not warn of one that is old or failing.
 enum BackupRules {
+    /// Each gets a problem of its own after a restore; further ones are reported with the other secrets.
+    private static let mostSigningKeys = 32
+
     /// Notes which tokens and keys a restore brings back. They may have been replaced since the backup, and now work
     /// again.
     static func restoreRecord(of backup: BackupHead, at time: Timestamp, _ store: ReplicatedStore) -> RestoreRecord {
@@ -16,6 +19,10 @@ enum BackupRules {
             $0.authorityID = store.authority?.id ?? .none
             $0.authorityVersion = store.authority?.completed ?? 0
             $0.unlockEpoch = store.cluster?.lock.map { $0.autolock ? $0.epoch : 0 } ?? 0
+            // No entry carries this record, so it needs no feature level.
+            let keys = store.secrets.compactMap { id, secret in store.traits(of: secret).hasTwoRounds ? id : nil }
+            $0.signingKeys = Array(keys.prefix(mostSigningKeys))
+            $0.namesValues = true
         }
     }
 

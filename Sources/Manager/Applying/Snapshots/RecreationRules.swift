@@ -79,6 +79,7 @@ enum RecreationRules {
         cluster.managersRevision = tx.store.index
         cluster.certificateEpoch = epoch
         cluster.issuingKeys = []
+        cluster.acceptances.removeAll { $0.code == ProblemCode.valueUnknown.rawValue }
         if let backup {
             var record = cluster.backups ?? BackupRecord()
             record.stored = backup.taken
@@ -101,6 +102,7 @@ enum RecreationRules {
             // Without a status the node would lose its tasks of global services before its agent has registered.
             if old.status?.mayHoldLease == true { row.status = .unheard(since: time) }
             row.networkNumber = old.networkNumber
+            row.lockedSince = old.lockedSince
         }
         if row.networkNumber == 0, !tx.store.earlier.lacksNodeNumbers {
             row.networkNumber = ConnectionRules.freeNetworkNumber(for: row.id, tx.store)

@@ -14,7 +14,8 @@ package struct TaskVersions {
         var seen: Set<Source> = []
         var versions: [SourceVersion] = []
         task.spec.forEachReference { source, pin, _ in
-            if seen.insert(source).inserted, let given = store.versionChoice.version(of: source, pin: pin, for: task) {
+            if seen.insert(source).inserted, var given = store.versionChoice.version(of: source, pin: pin, for: task) {
+                if task.kind == .service, pin == 0 { given.guarded = store.valueGuards.valueGuard(of: given) }
                 versions.append(given)
             }
         }

@@ -39,7 +39,7 @@ package struct Caveats {
                     signingKeyCaveats($0) + unnotifiedCaveats($0) + jointCaveats($0) + orderCaveats($0)
                         + documentCaveats($0)
                 } ?? []
-            case .node(let id): homeCaveats(ofNode: id)
+            case .node(let id): lockCaveats(ofNode: id) + homeCaveats(ofNode: id)
             case .config(let id): store.configs[id].flatMap(templateCaveat(ofConfig:)).map { [$0] } ?? []
             case .secret(let id): store.secrets[id].map { programCaveats($0, change) } ?? []
             case .cluster, .task: []

@@ -6,10 +6,7 @@ import Store
 import Text
 import Wire
 
-// Problems with backups, and with a cluster that was restored from one.
-//
-// Nobody notices a missing or useless backup until it is needed, so these problems tell earlier. A restore has a risk
-// of its own: it brings back credentials that may have been revoked after the backup was taken.
+// Problems with backups. Nobody notices a missing or useless one until it is needed, so these problems tell earlier.
 
 extension ProblemFinder {
     /// After an outage of the cluster, the schedule needs a moment for the backup that it owes.
@@ -31,7 +28,7 @@ extension ProblemFinder {
             }
             return Problem(
                 .recoveryKeyMissing, .cluster,
-                "the cluster has no recovery key, so its secrets have no automatic backup",
+                "the cluster has no recovery key, so its secrets have no automatic backup, and no disk is locked",
                 try: "conclave swarm recovery-key")
         }
         guard key.isReplacement, time < key.since.adding(milliseconds: Self.replacementMilliseconds) else { return nil }
@@ -110,33 +107,5 @@ extension ProblemFinder {
         if store.isLastBackupOutdated { return .backupOutdated }
         if store.isLastBackup(before: store.cluster?.revoked) { return .backupBeforeRevocation }
         return store.isLastBackup(before: store.cluster?.volumeMoved) ? .backupBeforeMove : nil
-    }
-
-    /// One problem for each join token, signing key or unlock key that is still the one from the restored backup.
-    /// The cluster can't know whether it was revoked in the time that the restore has lost.
-    var revivedCredentials: [Problem] {
-        guard let cluster = store.cluster, let record = cluster.restore else { return [] }
-        var revived: [(name: String, words: String, command: String)] = []
-        for (role, word, handle) in [
-            (Role.manager, "manager", record.managerToken), (.worker, "worker", record.workerToken),
-        ]
-        where cluster.standingToken(role)?.handle == handle {
-            revived.append(("\(word)-token", "the join token for \(word)s", "swarm join-token --rotate \(word)"))
-        }
-        if store.secret(record.authorityID)?[version: record.authorityVersion] != nil {
-            revived.append(("authority-root", "the certificate authority's root", "authority rotate"))
-        }
-        if hasRestoredIssuerKey {
-            revived.append(("issuer-key", "the key that signs identity tokens", "issuer rotate --leaked"))
-        }
-        if let lock = cluster.lock, lock.autolock, lock.epoch == record.unlockEpoch {
-            revived.append(("unlock-key", "the unlock key", "swarm unlock-key --rotate"))
-        }
-        return revived.map { name, words, command in
-            Problem(
-                .credentialRevived, ProblemObject("credential", name, id: ""), since: record.restored,
-                "\(words) is that of the restored backup from \(record.taken.wholeSecondsText), and may have been revoked since",
-                try: "conclave \(command); or, if it was not: conclave problem accept credential-revived \(name)")
-        }
     }
 }

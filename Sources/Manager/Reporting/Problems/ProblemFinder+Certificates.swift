@@ -5,7 +5,7 @@ import SharedRules
 import Store
 import Wire
 
-// Problems with the cluster's certificate authority, and with the commands that unlock managers.
+// Problems with the cluster's certificate authority.
 //
 // The authority's root is replaced in stages, and a stage ends only when every service's certificate has caught up. One
 // slow service can therefore hold up the replacement, so this file finds out which one, and why.
@@ -77,20 +77,5 @@ extension ProblemFinder {
                 try: shown.reasons.isEmpty
                     ? "conclave authority continue" : "fix that, or conclave authority continue --without SERVICE")
         ]
-    }
-
-    /// Reports the running managers whose unlock command has failed, since it would not unlock them after a restart.
-    var lockProblems: [Problem] {
-        store.memberRows.compactMap { node in
-            guard var fault = node.description?.lock?.commandFault?.bounded, node.status?.state == .ready else {
-                return nil
-            }
-            let name = store.shownName(node)
-            fault.output = fault.output.asOneSentence
-            return Problem(
-                .unlockCommandFailed, .node(name, node.id),
-                fault.prefixed("the unlock command of \(name) would not open it: "),
-                try: "on that host, fix the command if it fails, and run: conclave swarm unlock-command")
-        }
     }
 }

@@ -82,7 +82,8 @@ extension ProblemFinder {
         case .seedRefused:
             add(
                 .seedRefused, "the next rotation of \(secret.name) will fail: ",
-                try: "conclave secret update SEED; or fix it at the server, then \(again)")
+                try: resetAdvice(forSeedOf: secret)
+                    ?? "conclave secret update SEED; or fix it at the server, then \(again)")
         case .away where time < check.since.adding(milliseconds: Self.awayMilliseconds): break
         case .away:
             add(

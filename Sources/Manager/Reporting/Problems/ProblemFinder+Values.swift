@@ -129,7 +129,8 @@ extension ProblemFinder {
     private var tasksBehind: [Problem] {
         var states: [Source: (completed: UInt64, isRolling: Bool)] = [:]
         var behind: [Source: [(task: StoredTask, line: HeldVersion)]] = [:]
-        for line in observed.ledger.values.joined() {
+        let heldBack = Set(observed.unknownValues.values.joined().map(\.taskID))
+        for line in observed.ledger.values.joined() where !heldBack.contains(line.taskID) {
             if states[line.source] == nil, let object = store.versioned(line.source) {
                 states[line.source] = (object.completed, store.activeRollout(of: object) != nil || isFreshToken(object))
             }

@@ -39,7 +39,7 @@ package struct ProblemFinder {
             observed.ofLinks.map(dated), nodeProblems, networkProblems, workloadProblems, observed.remembered,
             valueProblems,
             rotationProblems, loginProblems, accessProblems, authorityProblems, lockProblems, backupProblems,
-            issuerProblems, revivedCredentials, moveProblems, clusterProblems,
+            issuerProblems, restoreProblems, moveProblems, clusterProblems,
         ]
         var found = parts.joined().filter { !awaitsStart($0) }
         // A service that is down, or whose update is paused, has a problem that gives the same reason.

@@ -73,6 +73,7 @@ extension ReplicatedStore {
                 $0.key = node.key
                 $0.rootEpoch = node.confirmedCredential.rootEpoch
                 $0.listed = cluster?.managersRevision ?? .zero
+                $0.holders = (node.description?.lock?.holders ?? []).prefix(2 * NodeLock.mostHolders).map(\.nodeID)
             }
         }
     }

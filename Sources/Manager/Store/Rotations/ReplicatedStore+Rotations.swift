@@ -17,6 +17,11 @@ extension ReplicatedStore {
         member.head.isEmpty ? member : secret(named: member.head) ?? member
     }
 
+    /// Whether a driver or a hook logs in with this secret.
+    package func isSeed(_ secret: Secret) -> Bool {
+        !indexes.secrets.bySeed.isEmpty && !seededSecrets(of: secret).isEmpty
+    }
+
     /// The other secrets whose programs log in with this one, by ID.
     package func seededSecrets(of seed: Secret) -> [Secret] {
         indexes.secrets.bySeed.secondKeys(of: seed.name.folded, from: SecretID.none).filter { $0 != seed.id }

@@ -166,9 +166,7 @@ final class BackupOutput {
         guard unsafe stat(path, &status) == 0 || errno != EACCES else {
             throw BackupInput.failure("write to", path.printable, EACCES)
         }
-        guard let target = unsafe realpath(path, nil) else { return path }
-        defer { unsafe free(target) }
-        return unsafe String(cString: target)
+        return realPath(of: path) ?? path
     }
 
     /// Whether `path` is a character device or a pipe.

@@ -22,9 +22,6 @@ enum ClusterCommands {
             for ssh. The optional "unlock-key" turns autolock on, and is the file in which the unlock key is saved. \
             ssh must log in without prompting, as root or as a user with sudo.
 
-            Without "unlock-key", and on a terminal, the command finally asks whether to lock managers that are not \
-            locked yet. It then saves the key as unlock.key beside FILE.
-
             --upgrade installs the file's package on one host at a time, with the leader last, and stops at the first \
             host that does not become healthy. Tasks keep running.
 

@@ -14,8 +14,7 @@ import Text
 final class Provisioner {
     private typealias Host = HostsFile.Host
 
-    /// Gets a path for the unlock key if the user agrees to lock the managers.
-    private var file: HostsFile
+    private let file: HostsFile
     private let path: String
     private let session: Session
     private let shell: RemoteShell
@@ -130,10 +129,7 @@ final class Provisioner {
         do throws(Failure) {
             while true {
                 let states = try shell.observeHosts(file.hosts.filter(goal.needsState))
-                if goal == .up {
-                    try offerRecoveryKey(states)
-                    offerLocking(states)
-                }
+                if goal == .up { try offerRecoveryKey(states) }
                 let plan = plan(for: file, states)
                 let action = plan.nextAction(to: goal)
                 repeats = action == last ? repeats + 1 : 0
@@ -188,17 +184,6 @@ final class Provisioner {
         try runScript("conclave swarm recovery-key \(flags)", on: manager, "setting the recovery key")
         guard !key.file.isEmpty else { return }
         session.print("Keep the recovery key, \(key.file.printable), away from the managers' disks.")
-    }
-
-    /// Asks at the moment at which a file with `unlock-key` would have the managers locked, and goes on as with that file.
-    private func offerLocking(_ states: [Host: HostState]) {
-        guard file.unlockKey == nil, session.canAsk else { return }
-        let offer = LockingOffer(besideHostsFile: path)
-        var locking = file
-        locking.unlockKey = offer.keyPath
-        guard case .lock = plan(for: locking, states).nextAction(to: .up), offer.isAccepted(session) else { return }
-        file = locking
-        unlockKey.saved = offer.keyPath
     }
 
     private func takeAction(_ action: Plan.Action, _ states: [Host: HostState]) throws(Failure) {
@@ -382,10 +367,6 @@ final class Provisioner {
         let copies = StoppedUpgrade(file, states).noteOnCopies
         if !copies.isEmpty { session.printText("\n" + copies) }
         guard isChanged, goal == .up else { return }
-        let locking =
-            states.values.contains(where: \.hasAutolock)
-            ? "conclave swarm unlock-command --help     # for unlocking without a person"
-            : "conclave swarm update --autolock=true    # locks the managers' keys on disk"
         session.print(
             """
 
@@ -393,7 +374,6 @@ final class Provisioner {
 
                 conclave status
                 conclave secret create NAME FILE
-                \(locking)
                 conclave backup create FILE              # a backup to keep elsewhere
             """)
     }

@@ -13,7 +13,7 @@ final class UnlockKeyFile {
     /// The path of `--unlock-file`.
     private let given: String?
     /// The path of the hosts file's `unlock-key`, which is empty or missing until the managers are locked.
-    var saved: String?
+    private let saved: String?
     private var key: SecretBox?
 
     /// A pipe takes this much without a reader, and so does the daemon's own unlock file.

@@ -86,9 +86,7 @@ final class MoveRecorder {
     }
 
     private static func absolutePath(_ path: String) -> String {
-        guard !path.hasPrefix("/"), let resolved = unsafe realpath(path, nil) else { return path }
-        defer { unsafe free(resolved) }
-        return unsafe String(cString: resolved)
+        path.hasPrefix("/") ? path : realPath(of: path) ?? path
     }
 
     private static var hostName: String {

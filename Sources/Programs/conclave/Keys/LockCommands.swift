@@ -8,10 +8,10 @@ enum LockCommands {
     static let unlock: Verb = Verb(
         "unlock", "Unlock this manager",
         discussion: """
-            Unlock this manager after it has restarted with autolock on.
+            Unlock this manager after a restart, if autolock is on or none of its openers answers.
 
             The recovery key, the unlock key or the cluster's passphrase is read from standard input, or from a prompt that does not \
-            show it. Unless --peer-unlock was turned off, this manager then unlocks the other managers.
+            show it. With autolock, this manager then unlocks the others, unless --peer-unlock was turned off.
             """,
         examples: [Example("conclave swarm unlock < unlock.key", "Read the key from a file")]
     ) { session throws(Failure) in
@@ -21,7 +21,7 @@ enum LockCommands {
                 .conflict, status.role == .unspecified ? "this node is not part of a swarm" : "swarm is not locked")
         }
         var request = UnlockNode()
-        request.key = try ValueInput.line(asking: "Enter unlock key: ")
+        request.key = try ValueInput.line(asking: "Enter the recovery key or the unlock key: ")
         _ = try session.askShowingProgress(.unlockNode(request))
         return 0
     }

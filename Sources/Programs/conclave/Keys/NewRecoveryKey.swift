@@ -27,8 +27,8 @@ struct NewRecoveryKey {
         Output.writeSecret(RecoveryKeyText.text(of: key), to: STDERR_FILENO)
         explain(
             """
-            \n\nIt opens the backup that each manager keeps from now on. Whoever has both can read every secret. The key \
-            is not shown again.\n
+            \n\nFrom now on each manager keeps a backup, and locks its disk if it can. This key opens both, so whoever has it \
+            and one of those can read every secret. It is not shown again.\n
             """)
         while true {
             let typed: SecretBytes?
@@ -64,7 +64,7 @@ struct NewRecoveryKey {
         }
         if !exists(at: path) { try BackupInput.storeKey(RecoveryKeyText.text(of: key), path) }
         var saved = try read(try BackupInput.readSecretFile(path), from: path.printable)
-        saved.file = absolutePath(of: path)
+        saved.file = realPath(of: path) ?? ""
         return saved
     }
 
@@ -76,11 +76,5 @@ struct NewRecoveryKey {
         } catch {
             throw Failure(.invalid, "\(source) has no recovery key", why: error.why)
         }
-    }
-
-    private static func absolutePath(of path: String) -> String {
-        guard let resolved = unsafe realpath(path, nil) else { return "" }
-        defer { unsafe free(resolved) }
-        return unsafe String(cString: resolved)
     }
 }

@@ -13,7 +13,7 @@ enum RecoveryKeyCommand {
     static let command: Verb = Verb(
         "recovery-key", "Create or replace the recovery key",
         discussion: """
-            Create or replace the recovery key, which opens every manager's automatic backup, and every locked manager.
+            Create or replace the recovery key, which opens every manager's automatic backup, and every locked manager. Once it is set, each manager that has a TPM or another host locks its disk.
 
             The key is made here, and the cluster gets only its public half. On a terminal, the command shows the key \
             and asks for it again. Otherwise it needs --save. If that file has a recovery key already, the command uses \
@@ -67,7 +67,7 @@ enum RecoveryKeyCommand {
     private static var setting: Operation { .changeCluster(ChangeCluster { $0.recoveryKey = RecoveryKey() }) }
 
     static let declined =
-        "The cluster has no recovery key, and no automatic backups. To add one: conclave swarm recovery-key"
+        "The cluster has no recovery key, so it has no automatic backups and no locked disks. To add one: conclave swarm recovery-key"
 
     /// A key that exists already; `nil`: a new one is to be made.
     private static func givenKey(_ session: Session) throws(Failure) -> NewRecoveryKey? {

@@ -45,12 +45,10 @@ final class DevCommand {
     private static func claimFolder(_ path: String) throws(Failure) -> String {
         let files = LinuxFiles()
         try? files.makeDirectory(path, mode: 0o711)
-        guard let resolved = unsafe realpath(path, nil) else {
+        guard let folder = realPath(of: path) else {
             throw Failure(
                 .invalid, "\(path) can't be created", why: unsafe String(cString: strerror(errno)), try: "--dir")
         }
-        defer { unsafe free(resolved) }
-        let folder = unsafe String(cString: resolved)
         let owners = [0, environmentVariable("SUDO_UID").flatMap(UInt32.init)]
         var above = ""
         // The owner of any symbolic link in the path could redirect it to another folder.

@@ -43,6 +43,7 @@ struct ProductionChecklist {
         }
         let nodes = try NodeCommands.allNodes(session)
         let voters = status.members.count(where: \.voter)
+        let areAllLocked = status.members.allSatisfy { $0.lock?.isLocked == true }
         let workers = nodes.filter(Self.isReadyWorker).map(\.name).sorted()
         let services = try ServiceCommands.listServices(ListObjects(), session)
         let unchecked = try Self.servicesWithoutCheck(among: services, session)
@@ -65,8 +66,13 @@ struct ProductionChecklist {
                     ? "conclave node promote \(workers.prefix(max(0, 3 - voters)).joined(separator: " "))"
                     : "conclave swarm join-token manager shows how to add one"),
             Item(
-                name: "locking", lack: lack("a manager's stolen disk reveals every secret", unless: keys.autolock),
-                advice: "conclave swarm update --autolock=true"),
+                name: "locking",
+                lack: lack("a manager's stolen disk reveals every secret", unless: keys.autolock || areAllLocked),
+                advice: status.recoveryKey == nil
+                    ? "conclave swarm recovery-key"
+                    : keys.noDefaultLock
+                        ? "conclave swarm update --lock=true"
+                        : "join another host, or add a TPM; or else: conclave swarm update --autolock=true"),
             Item(
                 name: "backups",
                 lack: lack(

@@ -173,7 +173,10 @@ enum StatusCommands {
             ("Secrets", "\(status.secrets)"),
             ("Last backup", backups(status.backups, isOutdated: isOutdated, session.ago)),
         ]
-        head += recoveryLines(status, session) + [("Lock", lockText(keys)), ("Keys", keysText(keys))]
+        head +=
+            recoveryLines(status, session) + [
+                ("Lock", lockText(keys, hasRecoveryKey: status.recoveryKey != nil)), ("Keys", keysText(keys)),
+            ]
         head += status.members.map { ("Manager's disk", diskText($0.name, $0.lock)) }
         var table = Table(["MEMBER", "NAME", "ADDRESS", "STATUS", "LAG", "VERSION"])
         for member in status.members {
@@ -205,7 +208,9 @@ enum StatusCommands {
     /// A manager that has not described itself yet does not report what unlocks it.
     private static func diskText(_ name: String, _ lock: NodeLock?) -> String {
         guard let lock else { return "\(name) does not report what unlocks it" }
-        return "\(name) is opened by \(lock.openers.joined(separator: ", ")); if stolen, it reveals \(lock.exposure)"
+        let chip = lock.tpmFault.map { "; its TPM can't be used: \($0.revealed)" } ?? ""
+        return
+            "\(name) is opened by \(lock.openers.joined(separator: ", ")); if stolen, it reveals \(lock.exposure)\(chip)"
     }
 
     /// The status lines for a user who is not an administrator.
@@ -238,9 +243,13 @@ enum StatusCommands {
         return "\(status.level); level \(status.level + 1) waits for \(behind.names)"
     }
 
-    /// `off`, or `autolock, peers unlock, passphrase`.
-    static func lockText(_ keys: KeyStatus) -> String {
-        guard keys.autolock else { return "off" }
+    /// The cluster's setting, such as `off` or `autolock, peers unlock, passphrase`.
+    static func lockText(_ keys: KeyStatus, hasRecoveryKey: Bool = false) -> String {
+        guard keys.autolock else {
+            guard !keys.noDefaultLock, hasRecoveryKey else { return "off" }
+            let advice = "; copies of a disk from before have the root key, so run: conclave swarm ca --rotate"
+            return "on for each manager that has a TPM or another host" + (keys.rootWasUnlocked ? advice : "")
+        }
         return "autolock" + (keys.peerUnlock ? ", peers unlock" : "") + (keys.passphrase ? ", passphrase" : "")
     }
 

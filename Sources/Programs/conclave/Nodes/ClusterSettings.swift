@@ -13,6 +13,7 @@ enum ClusterSettings {
     )
 
     static let flags: [Flag] = [
+        .boolean("lock", nil, "Lock each manager's disk once there is a recovery key; on unless you pass --lock=false"),
         .boolean("autolock", nil, "Require an unlock key to start a stopped manager; --autolock=false turns that off"),
         .boolean(
             "peer-unlock", nil,
@@ -59,6 +60,7 @@ enum ClusterSettings {
             known.subnetPrefix = 0
         }
         try spec.applyChange(known)
+        if parsed.isGiven("lock") { change.defaultLock = parsed.has("lock") }
         if parsed.isGiven("autolock") { change.autolock = parsed.has("autolock") }
         if parsed.isGiven("peer-unlock") { change.peerUnlock = parsed.has("peer-unlock") }
         change.removePassphrase = parsed.has("remove-passphrase")

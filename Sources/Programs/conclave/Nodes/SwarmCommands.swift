@@ -82,7 +82,7 @@ enum SwarmCommands {
             few seconds.
             """,
         examples: [
-            Example("conclave swarm update --autolock=true", "Lock the managers' keys on disk"),
+            Example("conclave swarm update --autolock=true", "Have a person unlock the managers after a power cut"),
             Example("conclave swarm update --cert-expiry 24h", "Issue certificates for one day"),
         ],
         flags: ClusterSettings.flags + [
@@ -100,7 +100,7 @@ enum SwarmCommands {
         if isLocking {
             try LockCommands.showUnlockKey(session, isNew: true)
         } else if change.autolock != nil || change.peerUnlock != nil || change.passphrase != nil
-            || change.removePassphrase
+            || change.removePassphrase || change.defaultLock != nil
         {
             LockCommands.awaitLock(session)
         }

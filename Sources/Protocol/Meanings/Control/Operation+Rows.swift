@@ -12,7 +12,7 @@ extension Operation {
         case .claimFolder: Row(.here, .reads, .claim, .daemon)
 
         case .getStatus(let get): Row(get.local ? .here : .leader, .reads, .view, .cluster)
-        case .changeCluster(let change) where change.recoveryKey != nil:
+        case .changeCluster(let change) where change.recoveryKey != nil || change.defaultLock != nil:
             Row(.leader, .changes, .update, .cluster, level: FeatureLevel.own)
         case .changeCluster: Row(.leader, .changes, .update, .cluster)
         case .watchEvents: Row(.anyManager, .reads, .view, .events)

@@ -69,6 +69,7 @@ extension FrameType {
         case .dialBulk: Row("DialBulk", nil, .urgent, from: .nodes)
         case .clusterKeysWanted: Row("ClusterKeysWanted", .control, .urgent, from: .managers)
         case .unlockAnswer: Row("UnlockAnswer", .control, .urgent, from: .managers, .secret)
+        case .holding: Row("Holding", .control, .urgent, from: .nodes, .secret)
         case .raft: Row("RaftMessage", .control, .urgent, from: .managers)
         case .snapshotOffer: Row("SnapshotOffer", .bulk, .last, from: .managers, .opening)
         case .snapshotChunk: Row("SnapshotChunk", .bulk, .last, from: .managers, .streamed)

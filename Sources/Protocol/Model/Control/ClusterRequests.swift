@@ -170,6 +170,8 @@ public struct ChangeCluster: Message {
     public var confirmedKey = ""
     /// A first or another recovery key; nothing else changes. Level 14.
     @Boxed public var recoveryKey: RecoveryKey?
+    /// Whether managers lock their disks while they have an opener. Level 14.
+    public var defaultLock: Bool?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -198,6 +200,7 @@ public struct ChangeCluster: Message {
         try coder.strings(20, "ended_moves", &endedMoves)
         try coder.string(21, "confirmed_key", &confirmedKey)
         try coder.message(22, "recovery_key", &_recoveryKey)
+        try coder.bool(23, "default_lock", &defaultLock)
         try coder.unknown(&unknown)
     }
 }

@@ -63,6 +63,9 @@ public struct KeyStatus: Message {
     /// Whether a passphrase is set.
     public var passphrase = false
     public var certificateSeconds: UInt64 = 0
+    public var noDefaultLock = false
+    /// Copies of a disk from before it was locked have the present root.
+    public var rootWasUnlocked = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -85,6 +88,8 @@ public struct KeyStatus: Message {
         try coder.bool(14, "peer_unlock", &peerUnlock)
         try coder.bool(15, "passphrase", &passphrase)
         try coder.uint64(16, "certificate_seconds", &certificateSeconds)
+        try coder.bool(17, "no_default_lock", &noDefaultLock)
+        try coder.bool(18, "root_was_unlocked", &rootWasUnlocked)
         try coder.unknown(&unknown)
     }
 }

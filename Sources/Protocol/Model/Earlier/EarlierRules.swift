@@ -312,6 +312,10 @@ extension EarlierRules {
     @inlinable package var mistakesReturnForChange: Bool { level < 14 }
     /// A cluster had neither a recovery key nor automatic backups, and did not record where a backup was stored.
     @inlinable package var lacksRecoveryKey: Bool { level < 14 }
+    /// Managers had no default lock, so none made the cluster rotate its keys.
+    @inlinable package var lacksDefaultLock: Bool { level < 14 }
+    /// A leaked value was forgotten when its version was pruned.
+    @inlinable package var forgetsLeakedValues: Bool { level < 14 }
     /// A version did not record that it came from a stack's file.
     @inlinable package var lacksFileOrigins: Bool { level < 14 }
 }

@@ -20,6 +20,7 @@ public enum FrameType: UInt16, CaseIterable, Sendable {
     case dialBulk = 10
     case clusterKeysWanted = 11
     case unlockAnswer = 12
+    case holding = 13
 
     // MARK: Consensus
 

@@ -262,10 +262,16 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// A manager's unlock command would not unlock it after a restart.
     /// - Remedy: [Fix the command, or set it up again](../Users/Cluster/UnlockCommand.md).
     case unlockCommandFailed = "unlock-command-failed"
+    /// None of a locked manager's openers works, so it would need the recovery key after a reboot.
+    /// - Remedy: [Bring one back, or remove those that are lost](../Users/Cluster/LockManagers.md).
+    case openersFailed = "openers-failed"
+    /// A running task has a data key or a login that the restored cluster does not know. Its node keeps the task as it is.
+    /// - Remedy: [Take the value over](../Users/Failures/AllManagersLost.md#a-task-has-a-newer-value), before the task ends.
+    case valueUnknown = "value-unknown"
     /// The [audit trail](../Users/Monitoring/Audit.md) is full, and drops records early.
     /// - Remedy: Export it, or keep records for fewer days.
     case auditFull = "audit-full"
-    /// The cluster has secrets, and neither a recovery key nor autolock. So it has no automatic backups.
+    /// The cluster has secrets, and neither a recovery key nor autolock. So it has no automatic backups, and no disk is locked.
     /// - Remedy: Run `conclave swarm recovery-key`, and [store the key](../Users/Cluster/Backups.md).
     case recoveryKeyMissing = "recovery-key-missing"
     /// The recovery key was replaced within the last hour. Whoever has the new one can read every backup from now on.
@@ -283,7 +289,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     /// Backups are scheduled, but none has succeeded for two intervals.
     /// - Remedy: Bring back the manager that has the schedule, or [take a backup](../Users/Cluster/Backups.md).
     case backupOverdue = "backup-overdue"
-    /// A restore has brought back a join token, the authority's root or the unlock key, which may have been revoked
+    /// A restore has brought back a join token, a key or other values, which may have been revoked
     /// after the backup.
     /// - Remedy: [Replace it, or accept the problem](../Users/Failures/AllManagersLost.md). An acceptance covers only
     ///   this restore.
@@ -306,7 +312,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
             .managerRecovering, .nodeDown, .engineDown, .nodeDiskFailed, .nodeNetworkFailed, .nodePortRefused,
             .serviceBelowReplicas, .volumeLeftBehind, .grantFolderFailed, .valueExpired, .credentialLost, .loginRefused,
             .engineRulesLost, .networkPathBroken, .volumeSecondCopy, .volumeSecondWriter, .moveInterrupted,
-            .tokenNotRenewed, .issuerKeyWithdrawn:
+            .tokenNotRenewed, .issuerKeyWithdrawn, .openersFailed, .valueUnknown:
             .critical
         case .notInCluster, .promotionFailed, .purgeDelayed, .nodeAwaitsApproval, .nodeCertificateLate, .nodeClockWrong,
             .nodeUsers, .nodeLacksNetworks, .networkLocal, .networkNotIsolated, .networkRangeOverlaps, .updatePaused,

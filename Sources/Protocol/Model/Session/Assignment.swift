@@ -252,6 +252,8 @@ public struct HeldVersion: Message {
     public var isWatched = false
     /// As in the `SourceVersion` that the line is about. Level 13.
     @Boxed public var accepted: AcceptedKeys?
+    /// As in the `SourceVersion` that the file shows. Only in a task's record.
+    @Boxed public var guarded: ValueGuard?
 
     @inlinable
     public init() {}
@@ -280,6 +282,7 @@ public struct HeldVersion: Message {
         try coder.uint64(23, "opened_at", &openedAt)
         try coder.bool(24, "is_watched", &isWatched)
         try coder.message(28, "accepted", &_accepted)
+        try coder.message(29, "guarded", &_guarded)
         coder.dropUnknown()
     }
 }

@@ -16,6 +16,8 @@ public struct Register: Message {
     public var demands: GrantDemands?
     /// Counts the agent's registrations, from 1.
     public var number: UInt64 = 0
+    /// The guarded values of another era than the last `Registered` has named, the newest first.
+    public var guarded: [GuardedFile] = []
 
     @inlinable
     public init() {}
@@ -28,6 +30,7 @@ public struct Register: Message {
         try coder.messages(5, "held", &held)
         try coder.message(6, "demands", &demands)
         try coder.uint64(7, "number", &number)
+        try coder.messages(8, "guarded", &guarded)
         coder.dropUnknown()
     }
 }
@@ -42,6 +45,10 @@ public struct Registered: Message {
     public var clusterID = ClusterID.none
     /// That of the `Register` that is answered; 0: the leader or the agent is older than 0.10.0.
     public var number: UInt64 = 0
+    /// `Cluster.recreated`.
+    public var era = Timestamp.zero
+    /// The tasks with a guarded value that the cluster does not know. The node ignores what assignments say about them.
+    public var heldBack: [TaskID] = []
 
     @inlinable
     public init() {}
@@ -52,6 +59,8 @@ public struct Registered: Message {
         try coder.messages(3, "managers", &managers)
         try coder.bytes(4, "cluster_id", &clusterID)
         try coder.uint64(5, "number", &number)
+        try coder.uint64(6, "era", &era)
+        try coder.bytes(7, "held_back", &heldBack)
         coder.dropUnknown()
     }
 }
@@ -98,6 +107,8 @@ public struct HeartbeatAnswer: Message {
     public var leaseMilliseconds: UInt64 = 0
     /// Empty: unchanged.
     public var managers: [ManagerAddress] = []
+    /// Those of `Registered.held_back` whose values are still unknown. If one is missing, the node registers again.
+    public var heldBack: [TaskID] = []
 
     @inlinable
     public init() {}
@@ -107,6 +118,7 @@ public struct HeartbeatAnswer: Message {
         try coder.bytes(1, "session", &session)
         try coder.uint64(2, "lease_ms", &leaseMilliseconds)
         try coder.messages(3, "managers", &managers)
+        try coder.bytes(4, "held_back", &heldBack)
         coder.dropUnknown()
     }
 }

@@ -18,6 +18,8 @@ public struct TaskNote: Message {
     public var unnotified: [SourceVersion] = []
     /// The ID of the host's boot in which the task was begun; empty: not known.
     public var boot = ""
+    /// Whether one of its values was found in the task's log.
+    public var hasLoggedValue = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -32,6 +34,7 @@ public struct TaskNote: Message {
         try coder.bool(6, "is_healthy", &isHealthy)
         try coder.messages(7, "unnotified", &unnotified)
         try coder.string(8, "boot", &boot)
+        try coder.bool(9, "has_logged_value", &hasLoggedValue)
         try coder.unknown(&unknown)
     }
 }

@@ -59,6 +59,8 @@ package final class ClusterSimulation {
     var usedKeys: [KeyEpoch] = []
     /// A backup knows none of the keys that nodes have made since, so K2 and K3 don't hold after a restore.
     var isRestored = false
+    /// Whether hosts run from snapshots of different days, which breaks the promises of consensus.
+    var isOnSnapshots = false
     var disks: [MemberID: StoredLog] = [:]
     /// Where and when a task of each name last started.
     var lastStarts: [String: (hostIndex: Int, at: UInt64)] = [:]
@@ -130,9 +132,14 @@ package final class ClusterSimulation {
 
     /// Builds the cluster for a scenario that sends all requests itself.
     func startDaemons(_ words: String) throws(Failure) {
+        bootAll(words)
+        try formCluster()
+    }
+
+    /// Starts the daemons, outside any cluster.
+    func bootAll(_ words: String) {
         repetition = "Tools/simulate \(words) --managers \(wantedManagers ?? 0)"
         for node in nodes { boot(node) }
-        try formCluster()
     }
 
     // MARK: - Events
@@ -145,7 +152,7 @@ package final class ClusterSimulation {
         }
         if let process {
             let node = nodes[process.host.index]
-            if node.process === process { checkNode(node) }
+            if node.process === process, !isOnSnapshots { checkNode(node) }
         }
         if let firstFault { throw failure(firstFault) }
         if let wrong = world.wrong { throw failure(wrong) }
@@ -206,7 +213,7 @@ package final class ClusterSimulation {
                 return
             }
             // A full disk is an expected fault too: the service manager tries again.
-            if failure.code == .unavailable {
+            if failure.code == .unavailable || isOnSnapshots {
                 let process = node.process
                 return world.plan(after: 0) { process?.kill() }
             }

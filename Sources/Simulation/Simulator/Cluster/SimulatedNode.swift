@@ -4,6 +4,7 @@ import Meanings
 import Model
 import Node
 import NodeAgent
+import Platform
 import Sealing
 
 /// A host with its daemon, which starts and stops.
@@ -30,6 +31,8 @@ final class SimulatedNode: SimulatedLife {
     /// The last moment at which the agent knew that it held no lease.
     var unleasedAt: UInt64 = 0
 
+    /// Whether the daemon is given its host's address as `--advertise`.
+    var advertises = false
     /// The daemon's `--peer` options.
     var peers: [(manager: String, address: String)] = []
     /// Whether the next daemon offers only the level of the previous release; the restart after it is its upgrade.
@@ -69,15 +72,18 @@ final class SimulatedNode: SimulatedLife {
         guard !isRunning else { return }
         let process = startProcess()
         var settings = DaemonSettings(
-            listen: .tcp(host: host.address, port: 7377), advertise: "", socket: Self.socket, socketGroup: nil,
+            listen: .tcp(host: host.address, port: 7377), advertise: advertises ? host.address : "",
+            socket: Self.socket, socketGroup: nil,
             stateDirectory: Self.state, name: host.name)
         settings.peers = peers
         if isOutdated { settings.heldLevel = FeatureLevel.previous }
         isOutdated = false
         var options = AgentDriver.Options(stateDirectory: Self.state, runDirectory: "/run/conclave")
         options.boot = "\(host.boots)"
+        let keys = SimulatedHostKeys(process)
         let daemon = Daemon(
             settings: settings, environment: process, logger: logger, version: "simulated",
+            hostKeys: HostKeys(tpm: keys, memory: keys),
             parts: { [unowned self, host, logSizes] in
                 var parts = NodeParts(
                     environment: process,

@@ -36,6 +36,21 @@ package final class SimulatedFiles: Files, @unchecked Sendable {
         directories = ["/"]
     }
 
+    /// A snapshot of the whole disk.
+    struct Image {
+        fileprivate let disk: SimulatedDisk
+        fileprivate let directories: Set<String>
+    }
+
+    func takeImage() -> Image { Image(disk: disk.copy(), directories: directories) }
+
+    /// Puts the disk back, while the host is off.
+    func restore(_ image: Image) {
+        erase()
+        directories = image.directories
+        for name in (try? image.disk.list()) ?? [] { disk.replace(name, with: image.disk.content(name)) }
+    }
+
     /// Releases the locks of a process that has ended.
     package func releaseLocks() { locks = [] }
 

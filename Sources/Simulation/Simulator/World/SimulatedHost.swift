@@ -1,3 +1,4 @@
+import Bytes
 import Model
 import SimulatedDisks
 
@@ -40,6 +41,10 @@ package final class SimulatedHost {
     var pullEnds: [String: UInt64] = [:]
     /// The daemon's crashes since power-on.
     var crashes: [Crash] = []
+    /// What its TPM can decrypt, by credential; `nil`: it has none.
+    var tpm: [Bytes: SecretBox]?
+    /// The key below `/run`.
+    var bootKey: SecretBox?
     /// The listeners, by port or path.
     var listeners: [SocketAddress: SimulatedListener] = [:]
 
@@ -105,6 +110,7 @@ package final class SimulatedHost {
         listeners = [:]
         programs = [:]
         crashes = []
+        bootKey = nil
         shown = [:]
         staged = [:]
         files.crash(&world.random)

@@ -113,6 +113,10 @@ public struct RestoreRecord: Message {
     public var authorityVersion: UInt64 = 0
     /// 0: the managers were not locked.
     public var unlockEpoch: UInt32 = 0
+    /// The signing keys of applications. Level 14.
+    public var signingKeys: [SecretID] = []
+    /// Whether the other secrets are reported too. Level 14.
+    public var namesValues = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -126,6 +130,8 @@ public struct RestoreRecord: Message {
         try coder.bytes(5, "authority_id", &authorityID)
         try coder.uint64(6, "authority_version", &authorityVersion)
         try coder.uint32(7, "unlock_epoch", &unlockEpoch)
+        try coder.bytes(8, "signing_keys", &signingKeys)
+        try coder.bool(9, "names_values", &namesValues)
         try coder.unknown(&unknown)
     }
 }

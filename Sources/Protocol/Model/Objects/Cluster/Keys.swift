@@ -43,6 +43,8 @@ public struct KeyState: Message {
     /// The entry that last put a link key or a root in use: workers can't reconnect to a cluster restored from an older
     /// backup. Level 6.
     public var turned = Index.zero
+    /// The epoch of a root that has rested on an unlocked disk while the cluster had secrets; 0: none. Level 14.
+    public var unlockedRoot: UInt32 = 0
     public var unknown = UnknownFields()
 
     @inlinable
@@ -55,6 +57,7 @@ public struct KeyState: Message {
         try coder.enumerations(4, "wanted", &wanted)
         try coder.uint64(5, "purge", &purge)
         try coder.uint64(6, "turned", &turned)
+        try coder.uint32(7, "unlocked_root", &unlockedRoot)
         try coder.unknown(&unknown)
     }
 }
@@ -98,6 +101,8 @@ public struct LockPolicy: Message {
     public var unseen = false
     /// Absent: the cluster has none. Level 14.
     @Boxed public var recoveryKey: RecoveryKey?
+    /// Whether managers stay unlocked although they could have openers. Level 14.
+    public var noDefaultLock = false
     public var unknown = UnknownFields()
 
     @inlinable
@@ -112,6 +117,7 @@ public struct LockPolicy: Message {
         try coder.bool(6, "no_peer_unlock", &noPeerUnlock)
         try coder.bool(7, "unseen", &unseen)
         try coder.message(8, "recovery_key", &_recoveryKey)
+        try coder.bool(9, "no_default_lock", &noDefaultLock)
         try coder.unknown(&unknown)
     }
 }

@@ -185,6 +185,8 @@ public struct Node: Message {
     public var isAwaited = false
     /// A person has declared it lost, so nothing waits for it. Level 13.
     public var isLost = false
+    /// The last `NodeLock.since` for which the keys were rotated. Level 14.
+    public var lockedSince = Timestamp.zero
     public var unknown = UnknownFields()
 
     @inlinable
@@ -227,6 +229,7 @@ public struct Node: Message {
         try coder.uint64(35, "asked_at", &askedAt)
         try coder.bool(36, "is_awaited", &isAwaited)
         try coder.bool(37, "is_lost", &isLost)
+        try coder.uint64(38, "locked_since", &lockedSince)
         try coder.unknown(&unknown)
     }
 }
@@ -245,6 +248,8 @@ public struct ManagerAddress: Message {
     public var rootEpoch: UInt32 = 0
     /// `Cluster.managers_revision` when the list was made.
     public var listed = Index.zero
+    /// The nodes that the manager wants as its holders. Level 14.
+    public var holders: [NodeID] = []
     public var unknown = UnknownFields()
 
     @inlinable
@@ -259,6 +264,7 @@ public struct ManagerAddress: Message {
         try coder.bytes(5, "key", &key)
         try coder.uint32(6, "root_epoch", &rootEpoch)
         try coder.uint64(7, "listed", &listed)
+        try coder.bytes(8, "holders", &holders)
         try coder.unknown(&unknown)
     }
 }

@@ -98,6 +98,11 @@ public struct Secret: Message {
         get { if case .detailed(let details) = rare { details.authors } else { [] } }
         set { if newValue != authors { rare.details.authors = newValue } }
     }
+    /// The lasting digests of exposed versions that were pruned, oldest first. Level 14.
+    @inlinable public var leakedDigests: [Bytes] {
+        get { if case .detailed(let details) = rare { details.leakedDigests } else { [] } }
+        set { if newValue != leakedDigests { rare.details.leakedDigests = newValue } }
+    }
     public var unknown = UnknownFields()
 
     @frozen @usableFromInline
@@ -110,6 +115,7 @@ public struct Secret: Message {
         @usableFromInline @Boxed var authority: AuthorityState?
         @usableFromInline var isOfNotifications = false
         @usableFromInline var authors: [DriverAuthor] = []
+        @usableFromInline var leakedDigests: [Bytes] = []
 
         @usableFromInline
         init() {}
@@ -124,6 +130,7 @@ public struct Secret: Message {
             try coder.message(11, "authority", &_authority)
             try coder.bool(12, "is_of_notifications", &isOfNotifications)
             try coder.messages(13, "authors", &authors)
+            try coder.bytes(14, "leaked_digests", &leakedDigests)
         }
     }
 

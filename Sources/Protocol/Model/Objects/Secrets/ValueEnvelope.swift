@@ -26,6 +26,8 @@ package struct ValueEnvelope: Message {
     package var template: TemplateNames?
     /// When warnings about `certificate_end` start, based on the certificates' own lifetimes; 0: not known.
     package var certificateWarning = Timestamp.zero
+    /// The key of `digest` is not a payload key, and never rotates. Level 14.
+    package var hasLastingDigest = false
     package var unknown = UnknownFields()
 
     package init() {}
@@ -44,6 +46,7 @@ package struct ValueEnvelope: Message {
         try coder.bytes(35, "public_key", &publicKey)
         try coder.message(40, "template", &template)
         try coder.uint64(41, "certificate_warning", &certificateWarning)
+        try coder.bool(42, "has_lasting_digest", &hasLastingDigest)
         try coder.unknown(&unknown)
     }
 }

@@ -179,6 +179,8 @@ public struct SourceVersion: Message {
     public var named: [UInt32] = []
     /// Present for a signing key, whose `previous` is 0. Level 13.
     @Boxed public var accepted: AcceptedKeys?
+    /// Only in assignments. Level 14.
+    @Boxed public var guarded: ValueGuard?
     public var unknown = UnknownFields()
 
     @inlinable
@@ -197,6 +199,7 @@ public struct SourceVersion: Message {
         try coder.uint64s(12, "templates", &templates)
         try coder.uint32s(13, "named", &named)
         try coder.message(17, "accepted", &_accepted)
+        try coder.message(18, "guarded", &_guarded)
         try coder.unknown(&unknown)
     }
 }

@@ -27,7 +27,9 @@ extension Daemon {
         guard command === unlockCommand, !command.line.isEmpty else { return }
         environment.time.after(.milliseconds(500)) { [weak self] in self?.tickUnlockCommand(command) }
         // An earlier run says nothing about a keyring that is locked later, as after a promotion.
-        if !isLocked, currentManager == nil || node?.holder.keyring.wantedSlots.isEmpty != false { command.checkSoon() }
+        if !isLocked, currentManager == nil || node?.holder.keyring.autolockSlots.isEmpty != false {
+            command.checkSoon()
+        }
         guard command.isDue else { return }
         let before = command.fault?.text
         func logFailure() {
@@ -41,7 +43,7 @@ extension Daemon {
                     fatal(error)
                 }
             }
-        } else if currentManager != nil, let slots = node?.holder.keyring.wantedSlots, !slots.isEmpty {
+        } else if currentManager != nil, let slots = node?.holder.keyring.autolockSlots, !slots.isEmpty {
             command.findKey(among: slots, longestPause: .seconds(300)) { _ in logFailure() }
         }
     }
@@ -100,14 +102,14 @@ extension Daemon {
                 .conflict, "this daemon has no unlock command",
                 try: "set unlock-command in /etc/conclave/conclaved.conf, and run systemctl reload conclaved")
         }
-        return node?.holder.keyring.wantedSlots.isEmpty == false
+        return node?.holder.keyring.autolockSlots.isEmpty == false
             ? nil
-            : Failure(.conflict, "this manager's keyring is not locked", try: "conclave swarm update --autolock=true")
+            : Failure(.conflict, "an unlock command needs autolock", try: "conclave swarm update --autolock=true")
     }
 
     /// The ways in which a keyring of this daemon can be unlocked.
-    func describeLock(of keyring: Keyring) -> NodeLock {
-        let kinds = keyring.wantedSlots.map(\.kind)
+    func describeAutolock(of keyring: Keyring) -> NodeLock {
+        let kinds = keyring.autolockSlots.map(\.kind)
         var lock = NodeLock { $0.isLocked = !kinds.isEmpty }
         guard lock.isLocked else { return lock }
         lock.recoveryKey = kinds.contains(.recovery)

@@ -6,19 +6,23 @@ import Membership
 import Model
 import Platform
 import Sealing
+import SharedRules
 import Transport
 import Wire
 
-/// A manager whose keyring is locked: it asks each of the other managers for its part, until one hands it over.
+/// A manager whose keyring is locked. It tries its TPM and waits for its holders; under autolock, it asks each of the other
+/// managers for its part, until one hands it over.
 final class LockedNode {
     let identity: NodeIdentity
     let slots: [KeySlot]
     let localKey: AgreementKey
-    let addressChallenge: AddressChallenge
+    let port: LockedPort
     let readmission: ReadmissionAsker
     private let environment: any Environment
     private let overrides: [(manager: String, address: String)]
-    private var opened: ((AgreementKey) -> Void)?
+    private let tpm: (any TPM)?
+    private var tpmFault: Fault?
+    private var opened: ((AgreementKey, _ by: String) -> Void)?
     private var peers: [NodeID: Peer] = [:]
     private var failedAddresses: [String: Moment] = [:]
     /// Why each manager has not handed the part over.
@@ -35,9 +39,10 @@ final class LockedNode {
 
     init(
         _ identity: NodeIdentity, slots: [KeySlot], file: SealedKeyring,
-        overrides: [(manager: String, address: String)],
+        overrides: [(manager: String, address: String)], tpm: (any TPM)?,
         environment: any Environment
     ) {
+        self.tpm = tpm
         self.identity = identity
         self.slots = slots
         self.overrides = overrides
@@ -45,7 +50,7 @@ final class LockedNode {
         startedAt = environment.time.now
         var generator = environment.makeGenerator()
         localKey = AgreementKey(random: &generator)
-        addressChallenge = AddressChallenge(of: identity.nodeID, key: localKey.publicKey, environment)
+        port = LockedPort(of: identity.nodeID, key: localKey, slots: slots, environment)
         readmission = ReadmissionAsker(
             identity, file, key: localKey, book: AddressBook(overrides: overrides), environment)
     }
@@ -56,20 +61,33 @@ final class LockedNode {
     var state: String {
         if identity.removed { return "locked; \(Failure.nodeRemoved.message); try: conclave swarm leave --force" }
         if let obstacle = readmission.obstacle { return "locked; it was demoted, but \(obstacle)" }
+        if slots.contains(where: \.isOpener) { return "locked; \(awaitedOpeners); or try: conclave swarm unlock" }
         guard slots.peerSlot != nil, !others.isEmpty else { return "locked" }
         let reasons = others.map { "\($0.shownName): \(refusals[$0.nodeID] ?? "no answer yet")" }
         return "locked; asking the other managers to unlock it (\(reasons.joined(separator: "; ")))"
     }
 
-    /// The answer to a client's request. It tells the client to wait while a peer may still hand the part over.
-    var requestFailure: Failure {
-        let hasPeer = slots.peerSlot != nil && others.contains { !unreachable.contains($0.nodeID) }
-        return hasPeer && environment.time.now - startedAt < Self.clientWaitLimit ? .askingPeers : .locked
+    private var awaitedOpeners: String {
+        let names = slots.holders.map(name).distinct
+        let holders = "it opens once \(names.joined(separator: " or ")) runs, and reaches it at \(identity.address)"
+        let chip = tpmFault.map { "its TPM does not open it: \($0.revealed)" } ?? "its TPM is being asked"
+        return ((slots.tpm == nil ? [] : [chip]) + (names.isEmpty ? [] : [holders])).joined(separator: "; ")
     }
 
-    /// - Parameter opened: called once, with the key of the slot for peers.
-    func startAsking(opened: @escaping (AgreementKey) -> Void) {
+    private func name(of slot: KeySlot) -> String { slot.holderName.isEmpty ? slot.holder.short : slot.holderName }
+
+    /// The answer to a client's request. It tells the client to wait while the keyring may still open without a person.
+    var requestFailure: Failure {
+        let hasPeer = slots.peerSlot != nil && others.contains { !unreachable.contains($0.nodeID) }
+        let mayOpen = hasPeer || slots.contains(where: \.isOpener)
+        return mayOpen && environment.time.now - startedAt < Self.clientWaitLimit ? .askingPeers : .locked
+    }
+
+    /// - Parameter opened: called once, with the key of a slot, and who has given it.
+    func startAsking(opened: @escaping (AgreementKey, _ by: String) -> Void) {
         self.opened = opened
+        port.onOpened = { [weak self] key, slot in if let self { self.opened.take()?(key, name(of: slot)) } }
+        askTPM(Backoff(from: Self.pause, upTo: .seconds(15)))
         // One after the other: each that is asked writes to the log.
         for (index, manager) in others.enumerated() {
             environment.time.after(Self.pause / 2 * index) { [weak self] in self?.askManager(manager) }
@@ -78,8 +96,20 @@ final class LockedNode {
 
     func stopAsking() {
         readmission.stopAsking()
+        port.closePort()
         opened = nil
         for node in peers.keys.sorted() { peers[node]?.closeChannel() }
+    }
+
+    /// Its driver may be loaded after the daemon has started.
+    private func askTPM(_ backoff: Backoff<Duration>) {
+        guard opened != nil, let slot = slots.tpm else { return }
+        tpm?.openSlot(slot) { [weak self] key, fault in
+            guard let self else { return }
+            tpmFault = fault
+            if let key { opened.take()?(key, "its TPM") }
+            environment.time.after(backoff.pause) { [weak self] in self?.askTPM(backoff.doubled()) }
+        }
     }
 
     private func askManager(_ manager: ManagerAddress) {
@@ -115,7 +145,7 @@ final class LockedNode {
             refusal = answer.failure?.message
             guard let part = answer.part, part.count == 32 else { return }
             let key = AgreementKey(secret: part)
-            if key.publicKey.bytes == slot.recipient?.key { self?.opened.take()?(key) }
+            if slot.isOpened(by: key) { self?.opened.take()?(key, "the other managers") }
         }
     }
 
@@ -148,6 +178,6 @@ extension KeySlot {
     /// The beginning of the handshake in which a locked manager asks for the key of this slot.
     func unlockRequest(of node: NodeID) -> (hello: LinkHello, key: SecretBox) {
         let hello = LinkHello(purpose: .unlock, epoch: epoch, handle: Handle(reusing: node))
-        return (hello, SecretBox(SecretBytes(copying: proof)))
+        return (hello, sharedKey)
     }
 }

@@ -11,11 +11,16 @@ import Sealing
 // MARK: - A locked manager
 
 extension Daemon {
-    /// Opens the keyring with the unlock file, or else waits for an operator or for the other managers.
+    /// Opens the keyring with the key in memory or the unlock file, or else waits for an opener, the other managers or an operator.
     func awaitUnlock() throws(Failure) {
         let (identity, slots, file) = try state.readLock()
-        let locked = LockedNode(identity, slots: slots, file: file, overrides: settings.peers, environment: environment)
+        let locked = LockedNode(
+            identity, slots: slots, file: file, overrides: settings.peers, tpm: hostKeys.tpm, environment: environment)
         phase = .locked(locked)
+        startHolding()
+        if let key = hostKeys.memory?.bootKey, slots.contains(where: { $0.isOpened(by: key) }) {
+            return try openKeyring(of: locked, with: key, by: "the key in its memory")
+        }
         if let content = readUnlockContent() {
             do throws(Failure) {
                 return try openKeyring(
@@ -26,11 +31,15 @@ extension Daemon {
                     ["why": "a new or changed file works only after the manager has been unlocked once in another way"])
             }
         }
-        logger.warning("this manager is locked", ["try": "conclave swarm unlock"])
+        if slots.contains(where: \.isOpener) {
+            logger.info("this manager is locked, and waits for an opener")
+        } else {
+            logger.warning("this manager is locked", ["try": "conclave swarm unlock"])
+        }
         locked.readmission.startAsking { [weak self] in self?.resumeAsWorker(with: $0) }
-        locked.startAsking { [weak self] key in
+        locked.startAsking { [weak self] key, whom in
             guard let self else { return }
-            do throws(Failure) { try openKeyring(of: locked, with: key, by: "the other managers") } catch {
+            do throws(Failure) { try openKeyring(of: locked, with: key, by: whom) } catch {
                 fatal(error)
             }
         }
@@ -81,9 +90,26 @@ extension Daemon {
         guard case .locked = phase, let (identity, keyring) = try state.loadNode(slotKey: key) else { return }
         locked.stopAsking()
         logger.info("this manager was unlocked by \(whom)")
-        try resumeNode(identity, keyring)
+        try resumeNode(identity, addingBootSlot(to: keyring))
         // A keyring that an earlier version wrote gets its readmission key now, before a demotion can need it.
         if !locked.readmission.hasKey { node?.writer.changeKeyring({ $0.generation += 1 }, done: { _ in }) }
+    }
+
+    /// Comes before the node starts, since `recover` needs the key most when that start fails.
+    private func addingBootSlot(to keyring: Keyring) -> Keyring {
+        guard keyring.isLockedByOpeners, let boot = hostKeys.bootSlot(environment, logger),
+            !keyring.openers.contains(boot)
+        else { return keyring }
+        var next = keyring
+        next.generation += 1
+        next.setOpeners(keyring.openers.filter(\.isOpener), boot: boot, at: environment.time.wallClock)
+        do throws(SystemError) {
+            try state.keyringFile.write(next, replacing: keyring, environment.makeGenerator())
+        } catch {
+            logger.warning("this manager will need an opener at its next restart: \(error)")
+            return keyring
+        }
+        return next
     }
 
     /// Replaces the locked keyring, unopened; loading the node then removes the manager's log.
@@ -123,7 +149,8 @@ extension Daemon {
             locked.stopAsking()
             logger.warning("this locked manager leaves, though the others may still count it in the quorum")
             node.startNode()
-            stopAndDiscard(node, done)
+            phase = .leaving
+            releaseHalves(force: true, done) { [self] in stopAndDiscard(node, $0) }
         } catch {
             done(.failure(error))
         }

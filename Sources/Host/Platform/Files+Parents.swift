@@ -1,5 +1,3 @@
-import Platform
-
 extension Files {
     /// Makes a folder unless it exists. Its missing parents get the mode 0755.
     package func makeFolderWithParents(_ path: String, mode: UInt32) throws(SystemError) {
