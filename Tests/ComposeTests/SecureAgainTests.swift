@@ -5,59 +5,6 @@ import Wire
 
 @testable import Compose
 
-/// A project's folder and its cluster, over several runs of `stack secure`.
-private struct Project {
-    /// The stored values, by their keys.
-    var values: [String: String] = [:]
-    var running: [ServiceSpec] = []
-    var lastFiles: [StackReader.File] = []
-    private(set) var differing: Set<String> = []
-    private(set) var difference: [String]?
-    private var logins: [Secret] = []
-    private var definition = StackDefinition()
-
-    var text: String { lastFiles.map { String(decoding: $0.text, as: UTF8.self) }.joined() }
-
-    func variable(_ name: String, of service: String) -> String? {
-        definition.services.first { $0.name == "shop_\(service)" }?.task?.program?.variables[name]
-    }
-
-    /// Secures the file, and deploys the result.
-    mutating func secure(
-        _ text: String, dotEnv: String = "", also: Set<String> = [], rotates: Bool = false
-    ) throws {
-        var reader = StackReader(
-            StackContext(stack: "shop", variables: [:], folder: "/srv") { _ in .success(Array(dotEnv.utf8)) })
-        try reader.add(variablesOf: StackReader.File(name: ".env", text: Array(dotEnv.utf8)))
-        let files = [StackReader.File(name: "f", text: Array(text.utf8))]
-        let earlier = EarlierSecrets(secrets: secrets, running: running, lastFiles: lastFiles, files: files, reader)
-        var found = try StackCredentials.find(in: files, reader, also: also, after: earlier)
-        let reuse = try SecretReuse(found.credentials, in: &found) { [values] value, key in values[key] == value }
-        let schedule = rotates ? "7d" : earlier.schedule
-        let planned = schedule.map { RotatingLogin.plan(every: $0, for: reuse.credentials, in: &found).logins }
-        let secured = SecuredStack(found, moving: reuse.credentials, rotating: planned ?? [])
-        for credential in secured.moved where !reuse.reused.contains(credential.key) {
-            #expect(values.updateValue(credential.value, forKey: credential.key) == nil)
-        }
-        differing = reuse.differing
-        difference = lastFiles.isEmpty ? nil : secured.difference(from: lastFiles)?.lines
-        lastFiles = secured.files
-        definition = try reader.readStack(secured.files)
-        running = definition.services
-        logins = definition.secrets.filter { $0.source == .driver }.map { item in Secret { $0.spec = item.secretSpec } }
-    }
-
-    private var secrets: [Secret] {
-        logins
-            + values.keys.sorted().map { key in
-                var spec = SecretSpec { $0.name = "shop_\(key)" }
-                spec.labels[StackLabel.namespace] = "shop"
-                spec.labels[KeptSecret.label] = KeptSecret.external.rawValue
-                return Secret { $0.spec = spec }
-            }
-    }
-}
-
 struct SecureAgainTests {
     private static func shop(password: String, more: String = "") -> String {
         """
@@ -77,7 +24,7 @@ struct SecureAgainTests {
         func file(_ name: String) -> String {
             "services: {\(name): {image: \(name), environment: {API_TOKEN: $TOKEN}}}"
         }
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(file("app"), dotEnv: "TOKEN=abcdef123456")
         let template = try #require(project.variable("API_TOKEN", of: "app"))
         try project.secure(file("web"))
@@ -86,7 +33,7 @@ struct SecureAgainTests {
 
     @Test(arguments: ["running", "last file", "name"])
     func `a retired password is not stored again, and the login keeps its seed`(record: String) throws {
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(Self.shop(password: "hunter2"), rotates: true)
         let first = project.text
         project.values["postgres_password"] = "random"
@@ -99,7 +46,7 @@ struct SecureAgainTests {
 
     @Test(arguments: ["${PW}", "${PW:?set it}", "${PW:-}"])
     func `a password that has left the variable file keeps its secret and its login`(written: String) throws {
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(Self.shop(password: written), dotEnv: "PW=hunter2", rotates: true)
         let first = project.text
         try project.secure(Self.shop(password: written).replacing("app:1", with: "app:2"))
@@ -113,7 +60,7 @@ struct SecureAgainTests {
             "services:\n  app:\n    image: app\n    env_file: .env\n  db:\n    image: mariadb\n    env_file: .env\n"
         let kept = "MYSQL_USER=ann\nMYSQL_DATABASE=shop\n"
         let removed = "MYSQL_PASSWORD=a1\nMYSQL_ROOT_PASSWORD=b2\nURL=mysql://ann:a1@db/shop\nAPI_KEY=\"c3\\n\"\n"
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(file, dotEnv: kept + removed, rotates: true)
         let (before, values) = (project.running.map { $0.task?.program?.variables }, project.values)
         try #require(project.variable("URL", of: "app")?.contains("login_name") == true)
@@ -123,7 +70,7 @@ struct SecureAgainTests {
     }
 
     @Test func `a secret follows its variable, whatever the order and the names in the file`() throws {
-        var project = Project()
+        var project = SecuredProject()
         let (one, two) = ("  a: {image: a, environment: {PASS: one}}\n", "  b: {image: a, environment: {PASS: two}}\n")
         try project.secure("services:\n" + one + two)
         project.values = ["pass": "x", "pass_2": "y"]
@@ -136,7 +83,7 @@ struct SecureAgainTests {
     }
 
     @Test func `a client that gets a password of its own leaves the secret to the server`() throws {
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(Self.shop(password: "hunter2"))
         project.values["postgres_password"] = "random"
         try project.secure(Self.shop(password: "hunter2").replacing("shop:hunter2", with: "ann:other"))
@@ -145,7 +92,7 @@ struct SecureAgainTests {
     }
 
     @Test func `variables with different secrets keep them when the file makes their values equal`() throws {
-        var project = Project()
+        var project = SecuredProject()
         try project.secure("services: {a: {image: a, environment: {A_PASS: one, B_PASS: two}}}")
         try project.secure("services: {a: {image: a, environment: {A_PASS: $PW, B_PASS: $PW}}}", dotEnv: "PW=one")
         #expect(project.variable("B_PASS", of: "a") == #"{{secret "b_pass"}}"# && project.differing == ["b_pass"])
@@ -154,7 +101,7 @@ struct SecureAgainTests {
     @Test(arguments: ["", "SERIAL=0815"])
     func `what --also has moved stays moved`(dotEnv: String) throws {
         let file = "services: {a: {image: a, environment: {LICENCE: '4711', OPTS: '-s $SERIAL'}}}"
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(file, dotEnv: "SERIAL=0815", also: ["LICENCE", "SERIAL"])
         let first = project.text
         try project.secure(file, dotEnv: dotEnv)
@@ -163,7 +110,7 @@ struct SecureAgainTests {
 
     @Test func `a stored password keeps its spelling in a URL`() throws {
         let file = "services: {a: {image: a, environment: {URL: 'x://u:${PW}@h'}}}"
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(file, dotEnv: "PW=p!ss")
         for dotEnv in ["", "PW=plain"] {
             try project.secure(file, dotEnv: dotEnv)
@@ -182,7 +129,7 @@ struct SecureAgainTests {
                 environment: {MYSQL_ROOT_PASSWORD: $ROOT_PW, MYSQL_USER: ann, MYSQL_PASSWORD: $ANN_PW, MYSQL_DATABASE: d}
 
             """
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(file, dotEnv: "ROOT_PW=r\nANN_PW=a\nBOB_PW=b", rotates: true)
         try project.secure(
             file + #"  app: {image: app, environment: {URL: "mysql://ann:${ANN_PW}@db/d"}}"#, dotEnv: dotEnv)
@@ -196,7 +143,7 @@ struct SecureAgainTests {
               other: {image: postgres, environment: {POSTGRES_USER: ann, POSTGRES_PASSWORD: second}}
               job: {image: app, environment: {URL: "postgres://ann:second@other/ann"}}
             """
-        var project = Project()
+        var project = SecuredProject()
         try project.secure(Self.shop(password: "hunter2"), rotates: true)
         try project.secure(Self.shop(password: "hunter2", more: more))
         #expect(project.variable("DATABASE_URL", of: "app")?.contains(#""login" | url"#) == true)

@@ -176,13 +176,13 @@ struct SecureTests {
 
     @Test(arguments: [
         "PGPASSWORD", "MYSQL_PWD", "SECRET_KEY_BASE", "jwtSecret", "AWS_SECRET_ACCESS_KEY", "APP_KEY",
-        "ENCRYPTION_PRIMARY_KEY",
+        "ENCRYPTION_PRIMARY_KEY", "APP_KEYS", "APP_PREVIOUS_KEYS",
     ])
     func `these names are credentials`(name: String) { #expect(CredentialSigns.isCredential(name: name)) }
 
     @Test(arguments: [
         "POSTGRES_PASSWORD_FILE", "ALLOW_EMPTY_PASSWORD", "TOKEN_TTL", "PUBLIC_KEY", "TOKEN_REALM", "PWD",
-        "AWS_ACCESS_KEY_ID",
+        "AWS_ACCESS_KEY_ID", "AUTHORIZED_KEYS", "SSH_KEYS",
     ])
     func `these names are none`(name: String) { #expect(!CredentialSigns.isCredential(name: name)) }
 }

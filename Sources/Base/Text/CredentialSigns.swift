@@ -8,10 +8,10 @@ package enum CredentialSigns {
     private static let endings = [
         "password", "passwd", "secret", "token", "apikey", "secretkey", "privatekey", "authkey",
     ]
-    /// The words that make a following `key` public, or no credential at all.
+    /// The words that make a following `key` or `keys` public, or no credential at all.
     private static let harmlessKeys: Set = [
         "public", "pub", "publishable", "site", "partition", "routing", "sort", "primary", "cache", "index", "row",
-        "host", "ssh", "tls", "ssl",
+        "host", "ssh", "tls", "ssl", "authorized", "foreign",
     ]
     /// Words that, after a credential's word, make the name a setting about that credential.
     private static let settings: Set = [
@@ -31,7 +31,7 @@ package enum CredentialSigns {
         guard words != ["pwd"], switches.isDisjoint(with: words) else { return false }
         let index = words.indices.last { index in
             let word = words[index]
-            if word == "key" {
+            if word == "key" || word == "keys" {
                 return index > 0 && harmlessKeys.isDisjoint(with: words[..<index]) || words.contains("private")
                     || words.contains("encryption")
             }

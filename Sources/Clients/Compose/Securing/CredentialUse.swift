@@ -28,6 +28,8 @@ struct CredentialUse {
     var isWritten = true
     /// The variable that is substituted there.
     let source: String?
+    /// Whether that variable gives all of the value.
+    var isWholeSource = false
     /// The name with which the service logs in, if that is written beside the password.
     private(set) var user: (name: String, span: Span)?
     /// The server at which it logs in, if that is written beside the password; it may have a port.

@@ -26,8 +26,12 @@ package struct EarlierSecrets {
         let members: [String]
     }
 
+    private static let sourcesLabel = "conclave.sources"
+
     /// The keys of the values that the cluster has from `stack secure`.
     private(set) var storedKeys: Set<String> = []
+    /// The project's variables whose bytes a stored value has with no text around them, where that is known.
+    private(set) var sources: [String: [String]] = [:]
     /// The keys, in lowercase, that would give a new secret the name of an existing one.
     private(set) var occupiedKeys: Set<String> = []
     /// The variables that have only such secrets and logins, by the keys of their services.
@@ -57,6 +61,12 @@ package struct EarlierSecrets {
         occupiedKeys = Set(secrets.map { $0.name.dropFirst(stack.count + 1).lowercased() })
         let own = secrets.filter { $0.spec?.labels[StackLabel.namespace] == stack }
         storedKeys = Set(own.filter { !$0.isObtained && $0.isLabelledAsKept }.compactMap { key(ofName: $0.name) })
+        for secret in own {
+            guard let key = key(ofName: secret.name), let names = secret.spec?.labels[Self.sourcesLabel] else {
+                continue
+            }
+            sources[key] = names.split(separator: ",").map(String.init)
+        }
 
         let last = lastFiles.isEmpty ? nil : reader.readEveryProfile(lastFiles)
         let driven =
@@ -76,6 +86,16 @@ package struct EarlierSecrets {
         followRenames(in: files, reader, from: (last?.services ?? []) + running)
         let used = usedKeys
         logins = logins.filter { used.contains($0.key) }
+    }
+
+    /// The spec of a new credential's secret. It belongs to the stack, so that a later stack file may generate or fetch its
+    /// value. It is also marked to survive `stack rm`, since the user is about to delete the only other copy.
+    package static func spec(for credential: StackCredentials.Credential, in stack: String) -> SecretSpec {
+        var spec = SecretSpec { $0.name = SecuredStack.secretName(credential.key, in: stack) }
+        spec.labels[StackLabel.namespace] = stack
+        spec.labels[KeptSecret.label] = KeptSecret.external.rawValue
+        if !credential.sources.isEmpty { spec.labels[sourcesLabel] = credential.sources.joined(separator: ",") }
+        return spec
     }
 
     private mutating func addService(_ spec: ServiceSpec, key service: String, of stack: String) {
@@ -130,15 +150,45 @@ package struct EarlierSecrets {
         }
     }
 
+    /// A template's actions, each with the range that it would stand for in `value`; `nil`: the text around them differs.
+    static func actions(in template: String, fittedTo value: String) -> [Action]? {
+        // A task's variable loses one final newline.
+        let written = Array(template.utf8).dropLast(template.utf8.last == 0x0a ? 1 : 0)
+        let actions = actions(in: template)
+        guard let first = actions.first, let last = actions.last else { return nil }
+        let (start, end) = (written[..<first.range.lowerBound], written[last.range.upperBound...])
+        var rest = Array(value.utf8)[...]
+        guard rest.count > start.count + end.count, rest.starts(with: start), rest.suffix(end.count) == end else {
+            return nil
+        }
+        rest = rest.dropFirst(start.count).dropLast(end.count)
+        var fitted: [Action] = []
+        for (action, next) in zip(actions, actions.dropFirst()) {
+            let text = written[action.range.upperBound..<next.range.lowerBound]
+            guard !text.isEmpty, let between = rest.dropFirst().dropLast().firstRange(of: text) else { return nil }
+            fitted.append(
+                Action(key: action.key, isEncoded: action.isEncoded, range: rest.startIndex..<between.lowerBound))
+            rest = rest[between.upperBound...]
+        }
+        return fitted + [Action(key: last.key, isEncoded: last.isEncoded, range: rest.indices)]
+    }
+
+    /// A template's actions, without those for users' names.
+    func passwords(in template: String) -> [Action] {
+        Self.actions(in: template).filter { userName(behind: $0.key) == nil }
+    }
+
     /// The action that stood where a variable now has a credential.
     func action(for use: CredentialUse, in found: StackCredentials) -> Action? {
         guard let template = templates[use.service]?[use.span.variable] else { return nil }
-        let passwords = Self.actions(in: template).filter { userName(behind: $0.key) == nil }
+        let passwords = passwords(in: template)
         let starts = found.credentials.flatMap(\.uses)
             .filter { $0.service == use.service && $0.span.variable == use.span.variable }
             .map(\.span.range.lowerBound)
-        // With another number of credentials, it is not known which is which.
-        guard starts.count == passwords.count else { return nil }
+        // With another number of credentials, only a source tells which is which.
+        guard starts.count == passwords.count else {
+            return passwords.first { use.isWholeSource && sources[$0.key]?.contains(use.source ?? "") == true }
+        }
         return passwords[starts.count { $0 < use.span.range.lowerBound }]
     }
 

@@ -65,16 +65,18 @@ package struct SecretReuse {
     private mutating func settleClaims(to key: String, _ hasValue: (Credential, String) throws(Failure) -> Bool)
         throws(Failure)
     {
-        let claims = credentials.filter { $0.key == key }
-        var owner = claims.first { $0.uses.contains(where: \.isServersOwn) } ?? claims[0]
+        reused.insert(key)
+        let written = credentials.indices.filter {
+            credentials[$0].key == key && standIns[credentials[$0].value] == nil
+        }
+        let claims = written.map { credentials[$0] }
+        guard var owner = claims.first(where: { $0.uses.contains(where: \.isServersOwn) }) ?? claims.first else {
+            return
+        }
         for claim in claims where !claim.hasValue(of: owner) {
             if try hasValue(claim, key) { owner = claim }
         }
-        for index in credentials.indices where credentials[index].key == key && !credentials[index].hasValue(of: owner)
-        {
-            credentials[index].key = ""
-        }
-        reused.insert(key)
+        for index in written where !credentials[index].hasValue(of: owner) { credentials[index].key = "" }
     }
 
     /// Where no variable tells, as after `stack rm` or for a renamed service, a secret is recognised by its name. Among
@@ -98,7 +100,7 @@ package struct SecretReuse {
         }
     }
 
-    private static func isKey(_ key: String, numbering stem: String) -> Bool {
+    static func isKey(_ key: String, numbering stem: String) -> Bool {
         let isNumbered = key.hasPrefix(stem + "_") && UInt(key.dropFirst(stem.count + 1)) != nil
         return key == stem || isNumbered
     }

@@ -17,6 +17,12 @@ package struct StackCredentials {
         package var names: [String] {
             uses.flatMap { [$0.source, $0.span.variable].compactMap(\.self) }.withoutRepeats
         }
+        /// The project's variables that have exactly its value, with no text around it.
+        package var sources: [String] { uses.filter(\.isWholeSource).compactMap(\.source).withoutRepeats }
+        /// The first task's variable in which its secret also has the text around a source that is no longer set.
+        package var variableWithStoredText: String? {
+            uses.first { !$0.isWritten && $0.source != nil && !$0.isWholeSource }?.span.variable
+        }
         /// The keys of the services that get it.
         package var services: [String] { Set(uses.map(\.service)).sorted() }
 
@@ -49,8 +55,8 @@ package struct StackCredentials {
     let databases: [StackDatabase]
     /// The texts that stand for stored values, each with its secret's key.
     let standIns: [String: String]
-    var earlier = EarlierSecrets()
-    private let also: Set<String>
+    let earlier: EarlierSecrets
+    let also: Set<String>
     /// The keys that the files have themselves.
     private var declaredKeys: Set<String> = []
     private var takenKeys: Set<String> = []
@@ -60,8 +66,10 @@ package struct StackCredentials {
 
     /// - Parameter also: variables that are credentials whatever their names are.
     package init(
-        _ files: [StackReader.File], _ unused: StackReader, also: Set<String> = [], standIns: [String: String] = [:]
+        _ files: [StackReader.File], _ unused: StackReader, also: Set<String> = [], standIns: [String: String] = [:],
+        after earlier: EarlierSecrets = EarlierSecrets()
     ) throws(StackProblems) {
+        self.earlier = earlier
         self.standIns = standIns
         let literal = try unused.renewed { $0.escapesOwnTemplates = false }
         // A service of an inactive profile shares its passwords with the others, but may be one that can't be deployed.
@@ -171,34 +179,18 @@ package struct StackCredentials {
         let (text, prefix) = writtenText(of: line, at: origin)
         let substitutions = text.substitutions.filter { $0.range.lowerBound >= prefix && !$0.range.isEmpty }
             .map { (variable: $0.variable, range: $0.range.lowerBound - prefix..<$0.range.upperBound - prefix) }
-        var parts =
-            also.contains(name)
-            ? CredentialWords.parts(ofNamedVariable: name, value) : CredentialWords.parts(ofVariable: name, value)
-        let named = substitutions.filter {
-            also.contains($0.variable) || CredentialSigns.isCredential(name: $0.variable)
-        }
-        for range in named.map(\.range) where CredentialWords.isCredential(at: range, in: value) {
-            // The file knows better than a guess where a password with an @ ends.
-            if parts.contains(where: { $0.range.clamped(to: range) == range }) { continue }
-            parts.removeAll { $0.range.overlaps(range) }
-            parts.append(CredentialWords.Part(range: range))
-        }
-        // A stand-in must never become part of a stored value, nor stay in the text.
-        for range in standIns.keys.flatMap({ Array(value.utf8).ranges(of: Array($0.utf8)) })
-        where !parts.contains(where: { $0.range == range }) {
-            parts.removeAll { $0.range.overlaps(range) }
-            parts.append(CredentialWords.Part(range: range))
-        }
-        for index in parts.indices {
-            parts[index].range = CredentialWords.withoutFinalNewlines(parts[index].range, in: value)
-        }
-        parts.sort { $0.range.lowerBound < $1.range.lowerBound }
+        let parts = VariableParts(name: name, value: value, service: service, substitutions: substitutions, found: self)
+            .all
         guard let origin else { return }
         guard !parts.isEmpty else {
             guard let reason = reasonToLeave(name, value) else { return }
             let leftover = Leftover(mark: origin.mark, subject: name, reason: reason)
             if !leftovers.contains(leftover) { leftovers.append(leftover) }
             return
+        }
+        guard !parts.contains(where: { StandIns.isOrphan(value.text(in: $0.range), among: standIns) }) else {
+            let reason = "its value is stored only with the text that another variable has around it; set it again"
+            return leftovers.append(Leftover(mark: origin.mark, subject: name, reason: reason))
         }
         let kept = value.utf8.count - parts.map(\.range.count).reduce(0, +)
         guard FileTarget.isVariableName(name), kept < Self.templateBytes else {
@@ -216,6 +208,9 @@ package struct StackCredentials {
             var use = CredentialUse(
                 service: service, span: .init(variable: name, range: part.range), decoded: decoded, location: location,
                 source: source, among: variables)
+            use.isWholeSource = substitutions.contains {
+                CredentialWords.withoutFinalNewlines($0.range, in: value) == part.range
+            }
             use.isWritten = standIns[use.value] == nil && !origin.isMissingFromEnvFile
             // A server's own variable comes first, and then the server that the service names.
             let servers =
@@ -256,11 +251,13 @@ package struct StackCredentials {
     }
 
     /// Its variables' names, without the stack's name, which its secret's name begins with anyway.
-    func possibleKeys(of credential: Credential) -> [String] {
-        let stem = credential.names[0].lowercased().split(separator: "_").filter {
+    func possibleKeys(of credential: Credential) -> [String] { possibleKeys(forNames: credential.names) }
+
+    func possibleKeys(forNames names: [String]) -> [String] {
+        let stem = names[0].lowercased().split(separator: "_").filter {
             !["url", "uri", "dsn"].contains($0)
         }
-        let named = credential.names.filter { also.contains($0) || CredentialSigns.isCredential(name: $0) }
+        let named = names.filter { also.contains($0) || CredentialSigns.isCredential(name: $0) }
         let stack = reader.context.stack.lowercased().split { $0 == "_" || $0 == "-" }
         let keys = (named.isEmpty ? [stem + ["password"]] : named.map { $0.lowercased().split(separator: "_") }).map {
             ($0.count > stack.count && $0.starts(with: stack) ? $0.dropFirst(stack.count) : $0[...]).joined(

@@ -45,26 +45,34 @@ struct StandIns {
     ///
     /// - Parameter found: what the files have with the numbered gaps.
     func matched(in found: StackCredentials) -> StandIns {
-        var secretOfText = [String: String]()
-        var written = [String: String]()
-        for use in found.credentials.flatMap(\.uses) {
-            guard let key = earlier.storedKey(for: use, in: found) else { continue }
-            if keys[use.value] != nil {
-                secretOfText[use.value] = secretOfText[use.value] ?? key
-            } else {
-                written[key] = written[key] ?? use.value
+        let stored = found.credentials.flatMap(\.uses).compactMap { use in
+            earlier.storedKey(for: use, in: found).map {
+                (text: use.value, key: $0, gaps: keys.keys.filter(use.value.contains))
             }
         }
         var matched = self
         matched.keys = [:]
-        for (gap, numbered) in values {
-            matched.values[gap] = nil
-            guard let key = secretOfText[numbered] else { continue }
-            let text = "conclave.stored.\(key)."
-            matched.values[gap] = written[key] ?? text
-            matched.keys[text] = key
+        var texts = [String: String]()
+        for (numbered, key, gaps) in stored where gaps == [numbered] && texts[numbered] == nil {
+            texts[numbered] = stored.first { $0.key == key && $0.gaps.isEmpty }?.text ?? Self.text(for: key)
+            matched.keys[Self.text(for: key)] = key
         }
+        // A secret that also has the text around its gaps gets a stand-in with that text.
+        for (whole, key, gaps) in stored where !gaps.isEmpty && gaps != [whole] {
+            for gap in gaps where texts[gap] == nil { texts[gap] = Self.text(for: key) }
+            let text = gaps.reduce(whole) { $0.replacing($1, with: texts[$1] ?? "") }
+            if text.contains(Self.marker), matched.keys[text] == nil { matched.keys[text] = key }
+        }
+        matched.values = values.compactMapValues { texts[$0] }
         return matched
+    }
+
+    private static let marker = "conclave.stored."
+    private static func text(for key: String) -> String { "\(marker)\(key)." }
+
+    /// Whether a credential has a stand-in without being one, so that no stored value gives it.
+    static func isOrphan(_ text: String, among keys: [String: String]) -> Bool {
+        keys[text] == nil && text.contains(marker)
     }
 
     func fillGaps(in context: inout StackContext) {
@@ -112,29 +120,19 @@ extension StackCredentials {
         in files: [StackReader.File], _ reader: StackReader, also: Set<String>, after earlier: EarlierSecrets
     ) throws(StackProblems) -> StackCredentials {
         func read(with standIns: StandIns, also: Set<String>) throws(StackProblems) -> StackCredentials {
-            try StackCredentials(files, reader.renewed(standIns.fillGaps), also: also, standIns: standIns.keys)
+            try StackCredentials(
+                files, reader.renewed(standIns.fillGaps), also: also, standIns: standIns.keys, after: earlier)
         }
         let numbered = StandIns(numberingGapsOf: files, reader, after: earlier)
         let first = try read(with: numbered, also: also)
-        var found = try read(with: numbered.matched(in: first), also: also.union(first.undetected(of: earlier)))
-        found.earlier = earlier
-        return found
+        return try read(with: numbered.matched(in: first), also: also.union(first.undetectedSources))
     }
 
-    /// The variables that do not look like credentials, and that `--also` has moved before.
-    private func undetected(of earlier: EarlierSecrets) -> [String] {
-        let uses = credentials.flatMap(\.uses)
+    /// The project's variables that do not look like credentials, and that `--also` has moved before.
+    private var undetectedSources: [String] {
         let usedKeys = earlier.usedKeys.intersection(earlier.storedKeys)
-        var names = reader.uses.values.joined().filter { usedKeys.contains($0.lowercased()) }
-        for (service, templates) in earlier.templates {
-            for (name, template) in templates {
-                guard let action = EarlierSecrets.actions(in: template).first, usedKeys.contains(action.key),
-                    action.range == CredentialWords.withoutFinalNewlines(0..<template.utf8.count, in: template),
-                    !uses.contains(where: { $0.service == service && $0.span.variable == name })
-                else { continue }
-                names.append(name)
-            }
+        return reader.uses.values.joined().filter { name in
+            usedKeys.contains(name.lowercased()) && !credentials.contains { $0.names.contains(name) }
         }
-        return names.filter { name in !credentials.contains { $0.names.contains(name) } }
     }
 }

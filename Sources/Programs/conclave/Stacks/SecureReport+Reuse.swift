@@ -9,6 +9,12 @@ extension SecureReport {
         guard !reused.isEmpty else { return }
         let names = reused.map { SecuredStack.secretName($0.key, in: stack) }
         session.print("Reused: \(names.joined(separator: ", "))")
+        for (credential, name) in zip(reused, names) {
+            guard let variable = credential.variableWithStoredText?.printable else { continue }
+            session.print(
+                "Kept: \(name) also has the text around its source in \(variable); to change that text, store all of it "
+                    + "with: conclave secret update \(name)")
+        }
         for (credential, name) in zip(reused, names) where reuse.differing.contains(credential.key) {
             let locations = credential.locations.map(files.location).joined(separator: ", ")
             let advice =

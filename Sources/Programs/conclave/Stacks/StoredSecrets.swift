@@ -45,14 +45,8 @@ struct StoredSecrets {
         return try session.isValue(value, of: secret)
     }
 
-    /// Stores a credential as a secret. The secret belongs to the stack, so that a later stack file may generate or
-    /// fetch its value. It is also marked to survive `stack rm`, since the user is about to delete the only other copy.
     func store(_ credential: StackCredentials.Credential) throws(Failure) {
-        let spec = SecretSpec {
-            $0.name = SecuredStack.secretName(credential.key, in: stack)
-            $0.labels[StackLabel.namespace] = stack
-            $0.labels[KeptSecret.label] = KeptSecret.external.rawValue
-        }
+        let spec = EarlierSecrets.spec(for: credential, in: stack)
         let change = VersionChange { $0.note = Secret.plainTextNote }
         _ = try session.askDaemon(
             .putSecret(
