@@ -139,7 +139,7 @@ struct RotatingLoginTests {
     }
 
     @Test(arguments: [
-        ("matomo", "", "no edit of this file helps"), ("linuxserver/nextcloud", "", "no edit of this file helps"),
+        ("matomo", "", "let its saved settings read"), ("linuxserver/nextcloud", "", "let its saved settings read"),
         ("nextcloud", "  cron: {image: nextcloud}", "give every service of that image"),
     ])
     func `a saved login that would stay in use does not rotate`(image: String, more: String, advice: String) throws {

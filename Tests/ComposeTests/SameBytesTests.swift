@@ -92,6 +92,15 @@ struct SameBytesTests {
         #expect(try project.filled("URL", of: "app") == composed(text))
     }
 
+    @Test(arguments: ["${A}", "Bearer ${A}", "hunter2-${A}", "${A}:${B}"])
+    func `a source's final newlines outlast its line`(text: String) throws {
+        var project = SecuredProject()
+        try project.secure(file("API_TOKEN", text), dotEnv: #"A="one\n\n""# + "\nB=two")
+        let first = try #require(project.variable("API_TOKEN", of: "app"))
+        try project.secure(file("API_TOKEN", text))
+        #expect(project.variable("API_TOKEN", of: "app") == first && first.contains("}}\n\n"))
+    }
+
     @Test func `a variable that was doubled keeps the value that its data may need`() throws {
         var project = try earlierProject("APP_KEY", "base64:${A}")
         project.running[0].task?.program?.environment = [#"APP_KEY=base64:{{secret "app_key"}}"#]

@@ -90,7 +90,8 @@ struct SecureAccountTests {
         (mariadb, "{DB_USER: root, DB_PASS: $PW}", "logs in as root, and none of its variables names a database"),
         (mariadb, "{A: b}", "no other service was found"),
         (
-            "db: {image: mysql, environment: {MYSQL_USER: a, MYSQL_PASSWORD: $PW}}", "{}",
+            "db: {image: mysql, environment: {MYSQL_USER: a, MYSQL_PASSWORD: $PW, MYSQL_DATABASE: d}}",
+            "{DB_USER: a, DB_PASS: $PW}",
             "MYSQL_ROOT_PASSWORD is not set"
         ),
         (mariadb, "{DB_HOST: other.example.org, DB_USER: ann, DB_PASS: $PW}", "connects to another host"),

@@ -138,6 +138,26 @@ struct SecureAgainTests {
         #expect(project.values == ["root_pw": "r", "ann_pw": "a", "bob_pw": "b"])
     }
 
+    @Test func `all reasons against a login come at once, and one round of edits removes them`() throws {
+        func file(wiki: String, root: String) -> String {
+            """
+            services:
+              wiki: {image: mediawiki, environment: {\(wiki)}}
+              db: {image: mariadb, environment: {MYSQL_USER: ann, MYSQL_PASSWORD: pw, MYSQL_DATABASE: d, \(root)}}
+            """
+        }
+        var project = SecuredProject()
+        try project.secure(file(wiki: "", root: "MYSQL_RANDOM_ROOT_PASSWORD: 1, MYSQL_ROOT_HOST: h"), rotates: true)
+        let wanted = ["remove MYSQL_RANDOM", "remove MYSQL_ROOT_HOST", "--reads-variables wiki", "DB_USER and"]
+        #expect(project.advice.count == 4 && zip(project.advice, wanted).allSatisfy { $0.contains($1) })
+
+        let edited = file(wiki: "DB_USER: ann, DB_PASSWORD: pw", root: "MARIADB_ROOT_PASSWORD: r00t")
+        for readers: Set<String> in [["wiki"], []] {
+            try project.secure(edited, rotates: true, readers: readers)
+            #expect(project.advice == [] && project.variable("DB_PASSWORD", of: "wiki") == #"{{secret "login"}}"#)
+        }
+    }
+
     @Test func `a login keeps its name when a second database comes`() throws {
         let more = """
               other: {image: postgres, environment: {POSTGRES_USER: ann, POSTGRES_PASSWORD: second}}

@@ -18,6 +18,7 @@ struct SecuredProject {
     /// The specs of the stored values; one without a spec is as 0.11.0 has stored it.
     var specs: [String: SecretSpec] = [:]
     private(set) var left: [String] = []
+    private(set) var advice: [String] = []
     private var logins: [Secret] = []
     private var definition = StackDefinition()
 
@@ -38,20 +39,28 @@ struct SecuredProject {
         return String(decoding: bytes, as: UTF8.self).replacing(#"{{"{"}}"#, with: "{")
     }
 
-    /// Secures the file, and deploys the result.
-    mutating func secure(
-        _ text: String, dotEnv: String = "", also: Set<String> = [], rotates: Bool = false
-    ) throws {
+    func credentials(in text: String, dotEnv: String, also: Set<String> = []) throws -> (
+        found: StackCredentials, reader: StackReader
+    ) {
         var reader = StackReader(
             StackContext(stack: "shop", variables: [:], folder: "/srv") { _ in .success(Array(dotEnv.utf8)) })
         try reader.add(variablesOf: StackReader.File(name: ".env", text: Array(dotEnv.utf8)))
         let files = [StackReader.File(name: "f", text: Array(text.utf8))]
         let earlier = EarlierSecrets(secrets: secrets, running: running, lastFiles: lastFiles, files: files, reader)
-        var found = try StackCredentials.find(in: files, reader, also: also, after: earlier)
+        return (try StackCredentials.find(in: files, reader, also: also, after: earlier), reader)
+    }
+
+    /// Secures the file, and deploys the result.
+    mutating func secure(
+        _ text: String, dotEnv: String = "", also: Set<String> = [], rotates: Bool = false,
+        readers: Set<String> = []
+    ) throws {
+        var (found, reader) = try credentials(in: text, dotEnv: dotEnv, also: also)
         let reuse = try SecretReuse(found.credentials, in: &found) { [values] value, key in values[key] == value }
-        let schedule = rotates ? "7d" : earlier.schedule
-        let planned = schedule.map { RotatingLogin.plan(every: $0, for: reuse.credentials, in: &found).logins }
-        let secured = SecuredStack(found, moving: reuse.credentials, rotating: planned ?? [])
+        let schedule = rotates ? "7d" : found.earlier.schedule
+        let plan = schedule.map { RotatingLogin.plan(every: $0, for: reuse.credentials, readers: readers, in: &found) }
+        advice = plan?.undecided.map(\.advice) ?? []
+        let secured = SecuredStack(found, moving: reuse.credentials, rotating: plan?.logins ?? [])
         for credential in secured.moved where !reuse.reused.contains(credential.key) {
             #expect(values.updateValue(credential.value, forKey: credential.key) == nil)
             specs[credential.key] = EarlierSecrets.spec(for: credential, in: "shop")

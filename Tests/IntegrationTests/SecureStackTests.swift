@@ -209,6 +209,56 @@ struct SecureStackTests {
         let specs = try project.must("service inspect --format '{{json .Spec}}' shop_a shop_b")
         let leaks = (specs + report).components(separatedBy: "\",\"").filter { $0.contains(Author.mark) }
         #expect(specs.contains("V_PRIVATE_KEY") && leaks.isEmpty, "seed \(seed): \(leaks)")
+
+        // The way back, without the shell's variables and the `env_file` that had the values.
+        guard let compose = FetchedProgram.compose else { return }
+        try project.write("", to: "app.env")
+        let printed = try project.ask("stack export shop values")
+        try #require(printed.code == 0 && !printed.all.contains(Author.mark), "\(printed.all)")
+        let words = printed.output.split(whereSeparator: \.isWhitespace).dropFirst(2).dropLast(2).map(String.init)
+        let composed = try run(compose, words + ["config", "--no-consistency", "--format", "json"])
+        // Foundation drops a byte order mark that follows an escape.
+        let escaped = composed.output.replacingOccurrences(of: "\u{feff}", with: "\\ufeff", options: .literal)
+        let text = Data(escaped.replacingOccurrences(of: "$$", with: "$", options: .literal).utf8)
+        let judged = try #require(try? JSONSerialization.jsonObject(with: text) as? [String: Any], "\(composed.errors)")
+        for (name, wanted) in zip(["a", "b"], before) {
+            let got = Set(judged[object: "services"][object: name].variableBytes.map { Data($0) })
+            let changed = wanted.symmetricDifference(got).map { String(decoding: $0, as: UTF8.self).debugDescription }
+            #expect(changed.sorted() == [], "seed \(seed)")
+        }
+    }
+
+    @Test func `a mounted file with a moved value becomes a template by the printed edit, and is exported`() throws {
+        let project = try Project("mounted")
+        defer { project.cluster.tearDown() }
+        func write(service: [String], top: [String] = []) throws {
+            let app = ([Project.task, "environment: {V_PASSWORD: $PW}"] + service).joined(separator: ", ")
+            try project.write((["services: {app: {\(app)}}"] + top).joined(separator: "\n"), to: "compose.yml")
+        }
+        try write(service: ["volumes: ['./site.php:/run/configs/site.php:ro']"])
+        try project.write("PW=Tr0ub4dor", to: ".env")
+        try project.write("<?php\n$password = 'Tr0ub4dor';", to: "site.php")
+        let said = try project.must("stack secure --yes shop")
+        #expect(said.contains("site.php:2, which app mounts, has PW") && !said.contains("Tr0ub4dor"), "\(said)")
+
+        let lines = said.split(separator: "\n")
+        let edits = lines.filter { $0.hasPrefix("        ") }.map { String($0.dropFirst(8)) }
+        let action = try #require(said.firstMatch(of: /\{\{.*\}\}(?= for)/)).output
+        try write(service: Array(edits.prefix(2)), top: Array(edits.dropFirst(2)))
+        try project.write("<?php\n$password = '\(action)';", to: "site.php")
+        try project.write("", to: ".env")
+        #expect(try !project.must("stack secure --yes shop").contains("Still in plain text"))
+        try project.must("stack deploy -q --wait -c compose.secure.yml shop")
+        #expect(try project.must("exec shop_app.1 cat /run/configs/site.php").hasSuffix("'Tr0ub4dor';"))
+
+        try project.must("swarm recovery-key --save recovery.key")
+        try project.must("backup create cluster.backup")
+        project.cluster.kill("m1")
+        try project.must("stack export --backup cluster.backup --key recovery.key shop values")
+        #expect(try project.read("values/.env").hasPrefix("PW=Tr0ub4dor\n"))
+        #expect(try project.read("values/configs/shop_config_site_php").hasSuffix("'Tr0ub4dor';"))
+        try project.cluster.shell("[ $(stat -c %a values) = 700 ]")
+        #expect(try project.ask("stack export shop values").errors.contains("already exists"))
     }
 
     @Test func `the next file keeps the stored values, and the folder's commands find the right file`() throws {

@@ -26,6 +26,8 @@ package struct StackDefinition: Equatable, Sendable {
     package struct Item: Equatable, Sendable {
         /// The item's name in the cluster.
         package var name: String
+        /// Its key in the files.
+        var key = ""
         package var labels: [String: String] = [:]
         package var source: Source
         package var templating: Driver?

@@ -13,7 +13,7 @@ extension StackReader {
         for (key, mark, given) in top.sections(kind) {
             var section = given
             let (name, isExternal) = section.objectName(key, in: context.stack)
-            var item = StackDefinition.Item(name: name, source: .external, mark: mark)
+            var item = StackDefinition.Item(name: name, key: key, source: .external, mark: mark)
             if isExternal {
                 let external = "the object already exists"
                 section.noteIgnoredKeys([

@@ -138,7 +138,10 @@ enum DockerHabits {
     ) { first, _ in first }
 
     static let secret = table([
-        (["get", "read", "show", "cat"], "values are never shown; a task reads its secrets in /run/secrets"),
+        (
+            ["get", "read", "show", "cat", "export"],
+            "values are never shown; a task reads its secrets in /run/secrets, and conclave stack export writes a stack's to files"
+        ),
         (["set"], "use conclave secret update SECRET FILE"),
     ])
 

@@ -37,7 +37,7 @@ enum Tour: CaseIterable {
         case .installation: Self.users("Start/Installation", "Secrets/SystemdUnits")
         case .publishing: ["\(Markdown.manual)/Contributors/Publish.md"]
         case .networks: Self.users("Services/PublishPort", "Services/Networks", "Services/CheckNetworks")
-        case .logins: Self.users("Start/FromDotEnv", "Services/DeployOrder", "Secrets/ServiceLogins")
+        case .logins: Self.users("Start/FromDotEnv", "Services/DeployOrder", "Secrets/ServiceLogins", "Start/Leave")
         case .team: Self.users("Team/AddUser", "Team/Allowances", "Team/CI", "Team/OwnTools", "Team/WhoCan")
         case .signOn: Self.users("Team/SignOn")
         case .certificates: Self.users("Secrets/ServiceCertificates")

@@ -30,6 +30,8 @@ struct CredentialUse {
     let source: String?
     /// Whether that variable gives all of the value.
     var isWholeSource = false
+    /// Whether the stack file has only the variable's name, which passes on the project's variable of that name.
+    var isPassedOn = false
     /// The name with which the service logs in, if that is written beside the password.
     private(set) var user: (name: String, span: Span)?
     /// The server at which it logs in, if that is written beside the password; it may have a port.

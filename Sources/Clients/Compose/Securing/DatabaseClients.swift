@@ -21,8 +21,15 @@ struct DatabaseClients {
 
     private var server: DatabaseServer { database.server }
 
-    /// - Parameter credentials: those that are moved into secrets.
-    init(of database: StackDatabase, _ credentials: [StackCredentials.Credential], _ found: StackCredentials) {
+    /// Finds every obstacle, so that one round of edits removes them all.
+    ///
+    /// - Parameters:
+    ///   - credentials: those that are moved into secrets.
+    ///   - readers: the services whose saved settings read their variables, as their owner says.
+    init(
+        of database: StackDatabase, _ credentials: [StackCredentials.Credential], readers: Set<String>,
+        _ found: StackCredentials
+    ) {
         func key(of account: DatabaseServer.Account?) -> String? {
             credentials.first {
                 $0.uses.contains { $0.service == database.key && $0.span.variable == account?.variable }
@@ -30,45 +37,51 @@ struct DatabaseClients {
         }
         self.database = database
         serverKeys = database.server.accounts.compactMap(key)
-        if let obstacle = serverObstacle(hasSeed: key(of: server.administrator) != nil) {
-            refusals = [LoginRefusal(database.key, obstacle)]
-            return
-        }
+        let ofServer = serverObstacles(hasSeed: key(of: server.administrator) != nil)
+        refusals = ofServer.map { LoginRefusal(database.key, $0) }
         let others = credentials.flatMap(\.uses).filter { $0.service != database.key }
         let logins = others.filter(database.isLogin)
         for spec in found.definition.services {
-            let own = logins.filter { $0.service == found.key(of: spec) }
-            guard let service = own.first?.service else { continue }
-            if let obstacle = Self.imageObstacle(of: spec, logins, found) {
-                refuse(service, obstacle)
-            } else {
-                examineService(spec, own)
-            }
+            let service = found.key(of: spec)
+            let own = logins.filter { $0.service == service }
+            let isReader = readers.contains(service) || found.earlier.hasLogin(service)
+            let ofImage = Self.imageObstacle(of: spec, isReader: isReader, logins, found)
+            // An application that saves its login often has no variable for it yet.
+            let mayBeClient = logins.isEmpty && SavingImage(spec).map { $0.overrides == nil } == true
+            if let ofImage, !own.isEmpty || mayBeClient { refuse(service, ofImage) }
+            guard !own.isEmpty else { continue }
+            examineService(spec, own, isRefused: ofImage != nil)
         }
         refuseGuests()
-        accounts = accounts.filter(isApplication) + accounts.filter { !isApplication($0) }
-        if logins.isEmpty { refusals = [LoginRefusal(database.key, absence(among: others))] }
+        accounts = ofServer.isEmpty ? accounts.filter(isApplication) + accounts.filter { !isApplication($0) } : []
+        if logins.isEmpty { refusals.append(LoginRefusal(database.key, absence(among: others))) }
     }
 
     private func isApplication(_ account: Account) -> Bool { account.user == server.application?.user }
 
     // MARK: - The server
 
-    private func serverObstacle(hasSeed: Bool) -> LoginObstacle? {
+    private func serverObstacles(hasSeed: Bool) -> [LoginObstacle] {
+        let hasTemplate = ((server.database ?? "") + (server.administrator?.user ?? "")).contains("{{")
+        let host = database.variable(endingIn: "ROOT_HOST").flatMap { $0.value == "%" ? nil : $0.name }
+        let all: [LoginObstacle?] = [
+            seedObstacle(hasSeed: hasSeed), hasTemplate ? .template : nil, host.map(LoginObstacle.rootHost),
+        ]
+        return all.compactMap(\.self)
+    }
+
+    private func seedObstacle(hasSeed: Bool) -> LoginObstacle? {
         let rootVariable = "\(server.kind.rawValue.uppercased())_ROOT_PASSWORD"
         let variable = server.administrator?.variable ?? (server.kind == .postgres ? "POSTGRES_PASSWORD" : rootVariable)
         // The random password wins over a given one, whatever this variable's value is.
         if let random = database.variable(endingIn: "RANDOM_ROOT_PASSWORD"), server.kind != .postgres {
             return .randomRoot(random.name, instead: variable)
         }
-        guard let administrator = server.administrator else {
+        guard server.administrator != nil else {
             let file = database.variable(endingIn: server.kind == .postgres ? "PASSWORD_FILE" : "ROOT_PASSWORD_FILE")
             return file.map { .passwordInFile($0.name) } ?? .noAdministrator(variable)
         }
-        guard hasSeed else { return .seedNotMoved(variable) }
-        if ((server.database ?? "") + administrator.user).contains("{{") { return .template }
-        guard let host = database.variable(endingIn: "ROOT_HOST"), host.value != "%" else { return nil }
-        return .rootHost(host.name)
+        return hasSeed ? nil : .seedNotMoved(variable)
     }
 
     /// Why no service was found to log in here.
@@ -89,7 +102,7 @@ struct DatabaseClients {
     }
 
     /// - Parameter uses: those with which the service logs in here; at least one.
-    private mutating func examineService(_ spec: ServiceSpec, _ uses: [CredentialUse]) {
+    private mutating func examineService(_ spec: ServiceSpec, _ uses: [CredentialUse], isRefused: Bool) {
         let variables = spec.task?.program?.variables ?? [:]
         // A shared `env_file` gives a service passwords that it does not use. They stay with their own secrets.
         let named = uses.compactMap { use in use.user.map { (use: use, user: $0.name) } }
@@ -99,7 +112,7 @@ struct DatabaseClients {
             let names = given + use.databases(among: variables, at: database.hosts)
             if let obstacle = obstacle(to: use, as: user, in: names) {
                 refuse(use.service, obstacle)
-            } else {
+            } else if !isRefused {
                 addUse(use, as: user, in: names)
             }
         }
@@ -112,13 +125,13 @@ struct DatabaseClients {
         accounts[index].databases = (accounts[index].databases + databases).withoutRepeats
     }
 
-    private static func imageObstacle(of spec: ServiceSpec, _ logins: [CredentialUse], _ found: StackCredentials)
-        -> LoginObstacle?
-    {
+    private static func imageObstacle(
+        of spec: ServiceSpec, isReader: Bool, _ logins: [CredentialUse], _ found: StackCredentials
+    ) -> LoginObstacle? {
         let name = ImageName(spec.task?.container?.image ?? "").repository.split(separator: "/").last ?? ""
         if name.contains("pgbouncer") { return .pooler }
         guard let image = SavingImage(spec) else { return nil }
-        guard let overrides = image.overrides else { return .savedLogin }
+        guard let overrides = image.overrides else { return isReader ? nil : .savedLogin(found.key(of: spec)) }
         // Another service of the image, such as one for cron, reads the same saved login, and would be left with it.
         for sibling in found.definition.services where SavingImage(sibling)?.repository == image.repository {
             let service = found.key(of: sibling)

@@ -216,10 +216,16 @@ package struct EarlierSecrets {
         logins.sorted { $0.key < $1.key }.map(\.value.schedule).first { !$0.isEmpty }
     }
 
+    func isLogin(_ key: String) -> Bool { logins[key] != nil }
+
+    func hasLogin(_ service: String) -> Bool {
+        (templates[service] ?? [:]).values.flatMap(Self.actions).contains { isLogin($0.key) }
+    }
+
     /// The key of the rotating login that an account's clients have had; else a proposed one that no other account has.
     func loginKey(for uses: [CredentialUse], orOneOf proposed: [String], in found: StackCredentials) -> String {
         func keys(of uses: [CredentialUse]) -> [String] {
-            uses.compactMap { action(for: $0, in: found)?.key }.filter { logins[$0] != nil }
+            uses.compactMap { action(for: $0, in: found)?.key }.filter(isLogin)
         }
         let claimed = keys(of: found.credentials.flatMap(\.uses))
         return keys(of: uses).first ?? proposed.first { !claimed.contains($0) } ?? proposed[0]

@@ -1,7 +1,7 @@
 /// Why a database or one of its clients gets no rotating login, and the edit that would give it one.
 package struct LoginRefusal: Equatable {
     package let reason: String
-    /// It begins with "no edit" if there is none.
+    /// It says "no edit helps" if there is none.
     package let advice: String
 
     static let noDatabase = LoginRefusal(reason: LoginObstacle.noServer.words.reason, of: .noServer)
@@ -40,7 +40,7 @@ enum LoginObstacle {
 
     // Of a client.
     case pooler
-    case savedLogin
+    case savedLogin(String)
     case sharedSavedLogin(String)
     case noUser(beside: String, probably: String, lacksDatabase: Bool)
     case otherHost(String, of: String, server: String)
@@ -96,7 +96,7 @@ enum LoginObstacle {
             (
                 "no other service was found to log in with its password",
                 "give the application its login in variables, as a URL with the host \(server), or as a pair such as "
-                    + "DB_USER and DB_PASSWORD; no edit helps if it takes its login only from its own settings"
+                    + "DB_USER and DB_PASSWORD; if it has a file of settings, let that read them"
             )
         case .unwritable(let services):
             (
@@ -108,10 +108,11 @@ enum LoginObstacle {
                 "a pooler must accept the login that its own clients have",
                 "give PgBouncer an auth_user; then \(Self.byHand), with the pooler in try-hosts"
             )
-        case .savedLogin:
+        case .savedLogin(let service):
             (
                 "its image saves the login when it is installed",
-                "no edit of this file helps; once the saved settings read the variables, \(Self.byHand)"
+                "let its saved settings read the user and the password from its variables, and add "
+                    + "--reads-variables \(service)"
             )
         case .sharedSavedLogin(let service):
             (

@@ -51,13 +51,16 @@ package struct RotatingLogin {
     let declarations: [String]
 
     /// A login for each account that allows one, and the reasons why other databases and clients get none.
+    ///
+    /// - Parameter readers: the services whose saved settings read their variables, as their owner says.
     package static func plan(
-        every schedule: String, for credentials: [StackCredentials.Credential], in found: inout StackCredentials
+        every schedule: String, for credentials: [StackCredentials.Credential], readers: Set<String> = [],
+        in found: inout StackCredentials
     ) -> (logins: [RotatingLogin], undecided: [LoginRefusal]) {
         var logins: [RotatingLogin] = []
         var undecided = found.databases.isEmpty ? [LoginRefusal.noDatabase] : []
         for database in found.databases {
-            let survey = DatabaseClients(of: database, credentials, found)
+            let survey = DatabaseClients(of: database, credentials, readers: readers, found)
             undecided += survey.refusals
             for (index, account) in survey.accounts.enumerated() {
                 let serverPart = found.databases.count > 1 ? "\(database.key)_" : ""

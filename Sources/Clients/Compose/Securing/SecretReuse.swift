@@ -137,5 +137,5 @@ package struct SecretReuse {
 
 extension CredentialUse {
     /// Whether it is the variable with which a database's server sets the account's password.
-    fileprivate var isServersOwn: Bool { account?.server == service }
+    var isServersOwn: Bool { account?.server == service }
 }

@@ -50,6 +50,9 @@ package struct SecuredStack {
         return StackDifference(from: lastFiles, to: files, reader)
     }
 
+    /// As the project's own files have them.
+    package var services: [ServiceSpec] { found.definition.services }
+
     package static func secretName(_ key: String, in stack: String) -> String { "\(stack)_\(key)" }
 
     /// Makes these changes in place of the earlier ones, if they come out right.

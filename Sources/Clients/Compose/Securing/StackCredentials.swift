@@ -17,6 +17,8 @@ package struct StackCredentials {
         package var names: [String] {
             uses.flatMap { [$0.source, $0.span.variable].compactMap(\.self) }.withoutRepeats
         }
+        /// Whether the files still have its value.
+        package var isWritten: Bool { uses[0].isWritten }
         /// The project's variables that have exactly its value, with no text around it.
         package var sources: [String] { uses.filter(\.isWholeSource).compactMap(\.source).withoutRepeats }
         /// The first task's variable in which its secret also has the text around a source that is no longer set.
@@ -152,7 +154,14 @@ package struct StackCredentials {
         return key?.0 ?? variable.map { "variable \($0.key)" }
     }
 
-    func key(of service: ServiceSpec) -> String { String(service.name.dropFirst(reader.context.stack.count + 1)) }
+    package func key(of service: ServiceSpec) -> String {
+        String(service.name.dropFirst(reader.context.stack.count + 1))
+    }
+
+    /// A task's variable as the files give it.
+    func value(of variable: String, in service: String) -> String {
+        definition.services.first { key(of: $0) == service }?.task?.program?.variables[variable] ?? ""
+    }
 
     /// A variable's scalar, and the bytes in it before the value: in a list, those of `NAME=`.
     func writtenText(of line: String, at origin: VariableOrigin?) -> (text: WrittenText, prefix: Int) {
@@ -211,6 +220,7 @@ package struct StackCredentials {
             use.isWholeSource = substitutions.contains {
                 CredentialWords.withoutFinalNewlines($0.range, in: value) == part.range
             }
+            use.isPassedOn = isPassed
             use.isWritten = standIns[use.value] == nil && !origin.isMissingFromEnvFile
             // A server's own variable comes first, and then the server that the service names.
             let servers =

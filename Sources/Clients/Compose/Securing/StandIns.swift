@@ -61,10 +61,31 @@ struct StandIns {
         for (whole, key, gaps) in stored where !gaps.isEmpty && gaps != [whole] {
             for gap in gaps where texts[gap] == nil { texts[gap] = Self.text(for: key) }
             let text = gaps.reduce(whole) { $0.replacing($1, with: texts[$1] ?? "") }
-            if text.contains(Self.marker), matched.keys[text] == nil { matched.keys[text] = key }
+            if Self.hasStandIn(text), matched.keys[text] == nil { matched.keys[text] = key }
         }
-        matched.values = values.compactMapValues { texts[$0] }
+        let endings = lostNewlines(in: found)
+        matched.values = values.compactMapValues { gap in texts[gap].map { $0 + endings[gap, default: ""] } }
         return matched
+    }
+
+    /// The newlines with which each numbered gap's value has ended. A secret lacks them, and only the template has kept them.
+    private func lostNewlines(in found: StackCredentials) -> [String: String] {
+        func newlines(in text: String, from offset: Int) -> Int {
+            text.utf8.dropFirst(offset).prefix { $0 == 0x0a }.count
+        }
+        var endings = [String: String]()
+        for use in found.credentials.flatMap(\.uses) where use.source != nil || use.isPassedOn {
+            guard let gap = keys.keys.first(where: use.value.hasSuffix),
+                let action = earlier.action(for: use, in: found),
+                let template = earlier.templates[use.service]?[use.span.variable]
+            else { continue }
+            let had = newlines(in: template, from: action.range.upperBound)
+            // A task's variable loses one final newline.
+            let isLast = had > 0 && action.range.upperBound + had == template.utf8.count
+            let has = newlines(in: found.value(of: use.span.variable, in: use.service), from: use.span.range.upperBound)
+            endings[gap] = String(repeating: "\n", count: max(0, had - (isLast ? 1 : 0) - has))
+        }
+        return endings
     }
 
     private static let marker = "conclave.stored."
@@ -72,8 +93,10 @@ struct StandIns {
 
     /// Whether a credential has a stand-in without being one, so that no stored value gives it.
     static func isOrphan(_ text: String, among keys: [String: String]) -> Bool {
-        keys[text] == nil && text.contains(marker)
+        keys[text] == nil && hasStandIn(text)
     }
+
+    static func hasStandIn(_ text: String) -> Bool { text.contains(marker) }
 
     func fillGaps(in context: inout StackContext) {
         for case (.variable(let name), let value) in values { context.variables[name] = value }

@@ -6,10 +6,14 @@ import Wire
 // losing them can't be undone, so they call for a backup.
 
 extension Secret {
+    /// The note of a random password that the client has made for a database, and that nobody has seen.
+    package static let unseenPasswordNote = "set by stack retire-passwords"
+
     /// When the newest version was stored, if it is a sole value.
     var soleValueTime: Timestamp? {
         guard let last = versions.indices.last else { return nil }
-        let isOnlyHere = !versions[last].recipe.isEmpty || versions[last].note == Self.plainTextNote
+        let note = versions[last].note
+        let isOnlyHere = !versions[last].recipe.isEmpty || note == Self.plainTextNote || note == Self.unseenPasswordNote
         guard isOnlyHere || spec?.labels.pairs.isEmpty == false && traits.keepsValue, !isObtained else { return nil }
         return versions[last].created
     }

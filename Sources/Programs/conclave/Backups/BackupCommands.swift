@@ -22,14 +22,6 @@ enum BackupCommands {
             """,
         commands: [create, keygen, verify, rehearse, restore, take])
 
-    private static let passphraseFile = Flag.text(
-        "passphrase-file", nil, "path", "File with the passphrase; without this option, the command prompts for it"
-    )
-    private static let keyFile = Flag.text(
-        "key", nil, "path",
-        "File with the recovery key, or with the private key from \"conclave backup keygen\"; without this option, the command prompts for it"
-    ).offering([.files])
-
     // MARK: - Creating
 
     private static let create: Verb = Verb(
@@ -55,7 +47,7 @@ enum BackupCommands {
                 "to", nil, "key",
                 "Encrypt the backup with this public key from \"conclave backup keygen\" instead"),
             .boolean("passphrase", nil, "Prompt for a passphrase, although the cluster has a recovery key"),
-            passphraseFile,
+            BackupOpening.passphraseFile,
             .boolean("force", "f", "Overwrite FILE if it exists"),
         ],
         arguments: [Argument("FILE|-", offering: [.files])]
@@ -102,9 +94,9 @@ enum BackupCommands {
 
             Every secret value is decrypted too, and wiped at once. Verifying needs about as much memory as a manager uses.
             """,
-        flags: [keyFile, passphraseFile, Flags.inspectFormat], arguments: [Argument("FILE|-", offering: [.files])]
+        flags: BackupOpening.flags + [Flags.inspectFormat], arguments: [Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
-        let backup = try readBackup(session.parsed.arguments[0], session)
+        let backup = try BackupOpening.readBackup(session.parsed.arguments[0], session)
         let values = try backup.openAllValues()
         if let format = session.parsed.text("format") {
             let object = json(backup, values)
@@ -130,10 +122,13 @@ enum BackupCommands {
             command warns if the running cluster has newer keys than FILE, because workers could not reconnect to a \
             cluster restored from it.
             """,
-        flags: [keyFile, passphraseFile], arguments: [Argument("FILE|-", .optional, offering: [.files])]
+        flags: BackupOpening.flags, arguments: [Argument("FILE|-", .optional, offering: [.files])]
     ) { session throws(Failure) in
         let path = session.parsed.arguments.first
-        let backup = if let path { try readBackup(path, session) } else { try takeFreshBackup(session) }
+        let backup =
+            if let path { try BackupOpening.readBackup(path, session) } else {
+                try BackupOpening.takeFreshBackup(session)
+            }
         let head = backup.head
         let values = try backup.openAllValues()
         let cluster = backup.store.cluster ?? Cluster()
@@ -164,18 +159,6 @@ enum BackupCommands {
                 + "create FILE")
     }
 
-    /// A new backup of the running cluster, sealed in transit to a key that exists only in this process.
-    private static func takeFreshBackup(_ session: Session) throws(Failure) -> Backup {
-        var generator = SecureGenerator()
-        let key = AgreementKey(random: &generator)
-        let reader = BackupReader(opening: key)
-        _ = try session.client().createBackup(for: BackupRecipient(key.publicKey), stale: session.parsed.has("stale")) {
-            portion throws(Failure) in
-            try reportingBackupErrors("the backup") { () throws(BackupError) in try reader.addPortion(portion) }
-        }
-        return try reportingBackupErrors("the backup") { () throws(BackupError) in try reader.finish() }
-    }
-
     // MARK: - Restoring
 
     private static let restore: Verb = Verb(
@@ -190,11 +173,11 @@ enum BackupCommands {
         examples: [
             Example("conclave backup restore --advertise-addr 10.0.0.1 cluster.backup", "Restore on a new host")
         ],
-        flags: [keyFile, passphraseFile] + SwarmCommands.nodeFlags, arguments: [Argument("FILE|-", offering: [.files])]
+        flags: BackupOpening.flags + SwarmCommands.nodeFlags, arguments: [Argument("FILE|-", offering: [.files])]
     ) { session throws(Failure) in
         let input = try BackupInput(session.parsed.arguments[0])
         let first = try input.nextChunk() ?? Bytes()
-        let key = try privateKey(for: first, input.name, session)
+        let key = try BackupOpening.privateKey(for: first, input.name, session)
         var requested = RestoreCluster()
         requested.key = key.secret
         requested.advertise = session.parsed.text("advertise-addr") ?? ""
@@ -227,8 +210,8 @@ enum BackupCommands {
 
             "conclave swarm join-token worker" or "conclave swarm join-token manager" shows the token.
 
-            Tasks return to the backup's values. A login that a driver has rotated since then no longer works:
-            "conclave status" reports it within moments, and "conclave secret rotate NAME" creates a new one.
+            Tasks return to the backup's values, unless they have a newer data key or login. "conclave status" says
+            how to take such a value over, and reports each login that a driver has retired since the backup.
             """)
         // The key is the one from the time of the backup; the operator may only have a later one.
         if let key = joined.unlockKey { LockCommands.printUnlockBlock(key, under: "", session) }
@@ -247,11 +230,11 @@ enum BackupCommands {
             Example(
                 "conclave backup take cluster.backup db-password@3", "Copy version 3; without @3, the newest version")
         ],
-        flags: [keyFile, passphraseFile, .text("as", nil, "string", "Store the value as a new secret with this name")],
+        flags: BackupOpening.flags + [.text("as", nil, "string", "Store the value as a new secret with this name")],
         arguments: [Argument("FILE|-", offering: [.files]), Argument("SECRET[@VERSION]", offering: [.secrets])]
     ) { session throws(Failure) in
         let reference = try VersionReference(session.parsed.arguments[1])
-        let backup = try readBackup(session.parsed.arguments[0], session)
+        let backup = try BackupOpening.readBackup(session.parsed.arguments[0], session)
         let value = SecretBox(try backup.value(of: reference.name, version: reference.number))
         let found = try backup.store.findSecret(reference.name)
         if let new = session.parsed.text("as") {
@@ -294,68 +277,19 @@ extension BackupCommands {
                 throw Failure(.invalid, "--to and --passphrase-file can't be used together", try: "one of them")
             }
             return BackupRecipient(
-                try reportingBackupErrors("--to") { () throws(BackupError) in try BackupKey.readPublic(text) })
+                try BackupOpening.reportingBackupErrors("--to") { () throws(BackupError) in
+                    try BackupKey.readPublic(text)
+                })
         }
         let wantsPassphrase = session.parsed.has("passphrase") || session.parsed.isGiven("passphrase-file")
         if !wantsPassphrase, let key = try session.client().localStatus().recoveryKey { return BackupRecipient(key) }
         let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: true)
         var generator = SecureGenerator()
-        return try reportingBackupErrors("the passphrase") { () throws(BackupError) in
+        return try BackupOpening.reportingBackupErrors("the passphrase") { () throws(BackupError) in
             try passphrase.lend { passphrase throws(BackupError) in
                 try BackupRecipient.makeWithKey(from: passphrase, random: &generator).0
             }
         }
-    }
-
-    /// The private key of the backup that begins with `portion`.
-    private static func privateKey(for portion: Bytes, _ name: String, _ session: Session) throws(Failure)
-        -> AgreementKey
-    {
-        let head = portion.slice(0..<min(portion.count, BackupHeader.byteCount))
-        let recipient = try reportingBackupErrors(name) { () throws(BackupError) in try BackupHeader(head).recipient }
-        if let path = session.parsed.text("key") {
-            guard !recipient.needsPassphrase else {
-                throw Failure(.denied, "\(name) is sealed to a passphrase, not to a key", try: "again without --key")
-            }
-            return try readKey(try BackupInput.readSecretFile(path), from: path.printable)
-        }
-        guard recipient.needsPassphrase else {
-            guard session.canAsk, !session.parsed.isGiven("passphrase-file") else {
-                throw Failure(
-                    .denied, "\(name) is sealed to a key",
-                    try: "--key with the recovery key's file, or the one that conclave backup keygen made")
-            }
-            return try readKey(try ValueInput.line(asking: "Recovery key: "), from: "that")
-        }
-        let passphrase = try BackupInput.passphrase(session.parsed.text("passphrase-file"), isNew: false)
-        return try reportingBackupErrors(name) { () throws(BackupError) in
-            try passphrase.lend { passphrase throws(BackupError) in try recipient.unlockKey(with: passphrase) }
-        }
-    }
-
-    private static func readKey(_ text: SecretBox, from source: String) throws(Failure) -> AgreementKey {
-        try reportingBackupErrors(source) { () throws(BackupError) in
-            try text.lend { text throws(BackupError) in try BackupKey.readSecret(text) }
-        }
-    }
-
-    private static func readBackup(_ path: String, _ session: Session) throws(Failure) -> Backup {
-        let input = try BackupInput(path)
-        guard let first = try input.nextChunk() else { throw Failure(BackupError.cut, input.name) }
-        let reader = BackupReader(opening: try privateKey(for: first, input.name, session))
-        var next: Bytes? = first
-        while let portion = next {
-            try reportingBackupErrors(input.name) { () throws(BackupError) in try reader.addPortion(portion) }
-            next = try input.nextChunk()
-        }
-        return try reportingBackupErrors(input.name) { () throws(BackupError) in try reader.finish() }
-    }
-
-    /// Runs `body`, which reads `subject`, and turns its error into a message for people.
-    private static func reportingBackupErrors<R>(_ subject: String, _ body: () throws(BackupError) -> R) throws(Failure)
-        -> R
-    {
-        do throws(BackupError) { return try body() } catch { throw Failure(error, subject) }
     }
 
     /// Records the backup in the cluster, for `status`. The backup is still good if this fails.

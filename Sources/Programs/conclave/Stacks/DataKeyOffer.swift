@@ -5,7 +5,7 @@ import Model
 import Text
 import Wire
 
-/// Offers to mark the likely data keys among the credentials that `stack secure` has moved.
+/// Offers to mark the possible data keys among the credentials that `stack secure` has moved.
 ///
 /// The user is about to delete the only other copy of each value, so this is the moment to protect a key such as
 /// `ENCRYPTION_KEY`. A name is only a hint, and the mark makes later commands refuse, so it is never set unasked.
@@ -19,7 +19,7 @@ struct DataKeyOffer {
         for credential in moved {
             let name = SecuredStack.secretName(credential.key, in: stack)
             guard !stored.contains(where: { $0.name == name && $0.role != .ordinary }),
-                let variable = credential.names.first(where: { DataKeySigns.likelihood(ofName: $0) == .likely })
+                let variable = credential.names.first(where: { DataKeySigns.likelihood(ofName: $0) != .unlikely })
             else { continue }
             offerMark(for: name, as: variable.printable)
         }
@@ -28,7 +28,7 @@ struct DataKeyOffer {
     private func offerMark(for name: String, as variable: String) {
         let mayAsk = !session.parsed.has("yes") && !session.parsed.has("dry-run")
         let question =
-            "\(variable) seems to encrypt stored data. Mark \(name) as a data key, which only --force changes?"
+            "\(variable) may encrypt stored data. Mark \(name) as a data key, which only --force changes?"
         let answer = mayAsk ? session.ask(question) : nil
         if answer == false || answer == true && mark(name) { return }
         session.print("If \(variable) encrypts stored data, protect it: conclave secret update --key data \(name)")

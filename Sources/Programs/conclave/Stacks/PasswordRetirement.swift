@@ -4,6 +4,7 @@ import Compose
 import DriverContract
 import Meanings
 import Model
+import Store
 import Text
 import Wire
 
@@ -37,8 +38,6 @@ struct PasswordRetirement {
             .boolean("quiet", "q", "Show no progress"),
         ], arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in try PasswordRetirement(session).retirePasswords() }
-
-    private static let note = "set by stack retire-passwords"
 
     private let session: Session
     private let stack: String
@@ -115,7 +114,9 @@ struct PasswordRetirement {
             return 0
         }
         let task = try DatabaseTask(server, of: service, session)
-        let earlier = accounts.map(\.secret).first { $0.newest?.note == Self.note && $0.newest?.number != $0.completed }
+        let earlier = accounts.map(\.secret).first {
+            $0.newest?.note == Secret.unseenPasswordNote && $0.newest?.number != $0.completed
+        }
         var rollout = try earlier.flatMap(stagedRollout)
         // If the server refuses the old password, an interrupted run has changed it, and only its rollout is left to do.
         if try task.acceptsAdministrator() {
@@ -197,7 +198,7 @@ struct PasswordRetirement {
                 $0.spec = SecretSpec { $0.name = name }
                 $0.value = SecretBox(text: password)
             }
-            put.change = VersionChange { $0.note = Self.note }
+            put.change = VersionChange { $0.note = Secret.unseenPasswordNote }
             try upload.stagePiece(.secret(put))
         }
         return try upload.publishPieces().rolloutID

@@ -1,5 +1,7 @@
 import Compose
+import Meanings
 import Model
+import SharedRules
 import Text
 
 /// Lists the passwords that `stack retire-passwords` has not replaced.
@@ -10,10 +12,15 @@ import Text
 /// value.
 struct RemainingPasswords {
     private let lines: [String]
+    /// Those among them that may encrypt stored data.
+    private let keys: [String]
 
     init(_ objects: StackObjects) {
         let specs = objects.services.compactMap(\.spec)
-        let stored = objects.secrets.filter(\.value.secret.wasPlainText).keys.sorted().map { secret in
+        let moved = objects.secrets.mapValues(\.secret).filter(\.value.wasPlainText)
+        keys = moved.filter { $1.traits.keepsValue || $1.nameSuggestingDataKey(in: objects.services) != nil }.keys
+            .sorted()
+        let stored = moved.keys.sorted().map { secret in
             let users = specs.flatMap { spec in
                 StackCredentials.variables(using: secret, in: spec).map { "\($0) of \(spec.name)" }
             }
@@ -32,5 +39,9 @@ struct RemainingPasswords {
         session.printNote(
             "These still work wherever they did. Change each at its server, then run \"conclave secret update NAME\"; "
                 + "where a rotating login has taken a user's place, take that user's login away at the database.")
+        guard !keys.isEmpty else { return }
+        session.printNote(
+            "But \(Names.list(keys)) may encrypt stored data, and a new value would not read it; see the manual's page "
+                + "Users/Secrets/DataKeys.md first.")
     }
 }

@@ -50,6 +50,9 @@ struct SecureCommand {
                 "yes", "y", "Move every credential that is found, and replace the last secure file, without asking"),
             .list("skip", nil, "list", "Name of a variable to leave as it is"),
             .list("also", nil, "list", "Name of a variable to move even though it does not look like a credential"),
+            .list(
+                "reads-variables", nil, "list",
+                "Service whose image saves its login, but whose settings now read it from the variables"),
             Flags.dryRun,
         ], arguments: [Argument("STACK", offering: [.stacks])]
     ) { session throws(Failure) in try SecureCommand(session).secureStack() }
@@ -94,7 +97,8 @@ struct SecureCommand {
         let chosen = try chooseCredentials(in: found, after: earlier)
         let reuse = try SecretReuse(chosen, in: &found, isStored: stored.hasValue)
         let schedule = session.parsed.text("rotate") ?? earlier.schedule
-        let plan = schedule.map { RotatingLogin.plan(every: $0, for: reuse.credentials, in: &found) }
+        let readers = Set(session.parsed.list("reads-variables"))
+        let plan = schedule.map { RotatingLogin.plan(every: $0, for: reuse.credentials, readers: readers, in: &found) }
         let secured = SecuredStack(found, moving: reuse.credentials, rotating: plan?.logins ?? [])
 
         let isDry = session.parsed.has("dry-run")
@@ -105,6 +109,7 @@ struct SecureCommand {
         }
         let report = SecureReport(secured: secured, files: files, session: session)
         report.showFindings()
+        report.showMountedCopies()
         report.showReuse(reuse, of: stored.secrets)
         DataKeyOffer(stack: stack, stored: stored.secrets, session: session).offerMarks(for: secured.moved)
         if let plan, let schedule {
@@ -135,6 +140,10 @@ struct SecureCommand {
 
     /// Refuses a name in `--skip` or `--also` that has no effect. After a typo, the wrong variables would be moved.
     private func checkNames(in found: StackCredentials) throws(Failure) {
+        let services = found.definition.services.map(found.key)
+        if let unknown = session.parsed.list("reads-variables").first(where: { !services.contains($0) }) {
+            throw session.invalid(unknown, "reads-variables", "the files have \(services.joined(separator: ", "))")
+        }
         let known = Set(found.credentials.flatMap(\.names) + found.leftovers.map(\.subject))
         for flag in ["skip", "also"] {
             // The error does not quote the argument, since the user may have given a password instead of its name.

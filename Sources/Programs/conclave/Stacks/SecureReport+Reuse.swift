@@ -1,5 +1,6 @@
 import Compose
 import Model
+import Text
 
 extension SecureReport {
     /// Names the secrets that were stored already, and those whose values differ from the files'.

@@ -20,7 +20,8 @@ enum StackCommands {
             deployed as one transaction: either every change is made, or none.
             """,
         commands: [
-            config, deploy, LogsCommand.ofStack, list, tasks, StackRemoval.command, rollback, SecureCommand.command,
+            config, deploy, ExportCommand.command, LogsCommand.ofStack, list, tasks, StackRemoval.command, rollback,
+            SecureCommand.command,
             PasswordRetirement.command, services, StackSteering.stop, StackSteering.start, StackSteering.restart,
             AllowanceCommands.allow, AllowanceCommands.disallow,
             AllowanceCommands.list,

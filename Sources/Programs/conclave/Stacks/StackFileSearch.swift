@@ -43,7 +43,7 @@ struct StackFileSearch {
         throw Failure(
             .invalid, "this folder has no \(originals[0].printable)",
             why:
-                "stack secure reads the project's own file, and writes \(SecureCopies.path(for: originals[0]).printable)",
+                "this command reads the project's own file, and not \(SecureCopies.path(for: originals[0]).printable)",
             try: "put the project's file here, or name it with -c")
     }
 

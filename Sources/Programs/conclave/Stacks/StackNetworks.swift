@@ -1,3 +1,4 @@
+import Client
 import CommandLine
 import Glibc
 import Model
@@ -65,6 +66,17 @@ struct StackNetworks {
         } catch {
             guard error.code == .conflict else { throw error }
             session.printNote("network \(network.name) stays: \(error.message)")
+        }
+    }
+
+    /// A node takes a removed network out of its engine a moment later. Compose, started at once, would adopt the network, and
+    /// lose it. One that other containers use stays, so the wait is short.
+    func awaitOwnEngine(toRemove networks: [Network]) {
+        let names = Set(networks.map(\.name))
+        guard !names.isEmpty, session.isOnNode, let node = try? session.client().localStatus().nodeID else { return }
+        _ = try? session.poll(for: .seconds(3), firstPause: .milliseconds(20)) { _ throws(Failure) in
+            let surveys = try session.client().surveyEngines([SurveyEngine { $0.nodeID = node }])
+            return surveys.flatMap(\.networks).first(where: names.contains)
         }
     }
 

@@ -131,6 +131,7 @@ struct StackRemoval {
         let last = session.tryEach(ownNetworks) { (network) throws(Failure) in
             try networks.remove(network, until: limit)
         }
+        if !session.parsed.has("detach") { networks.awaitOwnEngine(toRemove: ownNetworks) }
         return code == 0 ? last : code
     }
 
