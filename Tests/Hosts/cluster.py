@@ -32,6 +32,14 @@ def need(*programs):
         raise Skipped(f"{', '.join(missing)} is not installed")
 
 
+def fetched(name):
+    """The path of a program from the package of the same name."""
+    done = subprocess.run([TOP / "Tools/Support/fetch-program", name, name], capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise Skipped(f"{name} can't be fetched: {done.stderr.strip()}")
+    return done.stdout.strip()
+
+
 def expect(holds, claim, seen=""):
     if not holds:
         raise Failure(f"{claim}; seen:\n{seen}")

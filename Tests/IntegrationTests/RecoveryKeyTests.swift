@@ -72,6 +72,21 @@ import Testing
         }
     }
 
+    @Test func `a manager that is demoted while it is off deletes its backup`() throws {
+        let cluster = try TestCluster("offdemoted")
+        defer { cluster.tearDown() }
+        try cluster.form(managers: ["m1", "m2", "m3"])
+        try cluster.must("m1", "swarm", "recovery-key", "--save", cluster.base.appending(path: "key").path)
+        let mark = cluster.state("m3").appending(path: "backup-elsewhere").path
+        try cluster.waitUntil("m3 has a backup, and knows of another") {
+            !backups(of: "m3", cluster).isEmpty && FileManager.default.fileExists(atPath: mark)
+        }
+        cluster.kill("m3")
+        try cluster.waitUntil("m3 is demoted") { try cluster.conclave("m1", "node", "demote", "m3").code == 0 }
+        try cluster.start("m3")
+        try cluster.waitUntil("its backup is gone") { backups(of: "m3", cluster).isEmpty }
+    }
+
     @Test func `without a backup, the last manager keeps a generated value; a restore asks for the key again`() throws {
         let cluster = try TestCluster("discard")
         defer { cluster.tearDown() }

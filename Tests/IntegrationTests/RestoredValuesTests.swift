@@ -43,6 +43,9 @@ import Testing
         try cluster.waitUntil("w1 is back") {
             try cluster.ask("status --format {{.HasSession}}", on: "w1").lines == ["true"]
         }
+        try cluster.waitUntil("w1 holds its task back") { try !advice(of: "value-unknown", cluster).isEmpty }
+        let left = try cluster.ask("swarm leave --force", on: "w1")
+        try #require(left.code != 0 && left.errors.contains("the only copy of ledger-key"), "\(left.all)")
         let words = try #require(advice(of: "value-unknown secret ledger-key", cluster).first).split(separator: " ")
         let file = try #require(words.first { $0.hasPrefix(cluster.base.path) })
         let value = try String(contentsOfFile: String(file), encoding: .utf8)

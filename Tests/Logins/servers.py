@@ -10,7 +10,8 @@ from functools import cache
 from pathlib import Path
 from shlex import quote
 
-from cluster import DETACHED, SCALE, TOP, Failure, Skipped, booted, expect, need
+from cluster import DETACHED, SCALE, Failure, Skipped, booted, expect, fetched, need
+from postgres import add_postgres_image, postgres_folder
 
 PROGRAMS = Path(__file__).resolve().parent / "Programs"
 ADMIN_PASSWORD = "Tr0ub4dor-and-more"
@@ -28,27 +29,12 @@ def within(seconds, claim, look):
     expect(not wrong, f"{claim} ({time.monotonic() - began:.0f} s)", wrong)
 
 
-def postgres_folder():
-    found = sorted(Path("/usr/lib/postgresql").glob("*/bin/initdb"))
-    if not found:
-        raise Skipped("PostgreSQL is not installed")
-    return found[-1].parents[1]
-
-
 def php_extension():
     need("php")
     folder = subprocess.check_output(["php", "-n", "-r", "echo PHP_EXTENSION_DIR;"], text=True)
     if not os.path.exists(f"{folder}/pgsql.so"):
         raise Skipped("php-pgsql is not installed")
     return f"{folder}/pgsql.so"
-
-
-def fetch_gitea():
-    fetch = [TOP / "Tools/Support/fetch-program", "gitea", "gitea"]
-    done = subprocess.run(fetch, capture_output=True, text=True, check=False)
-    if done.returncode:
-        raise Skipped(f"Gitea can't be fetched: {done.stderr.strip()}")
-    return done.stdout.strip()
 
 
 def once(method):
@@ -186,22 +172,14 @@ class Servers:
 
     @once
     def add_postgres_image(self):
-        """As in the official image, a variable chooses the method in pg_hba.conf."""
-        folder, image = postgres_folder(), self.cluster.folder / "postgres"
-        method = '"host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}"'
-        self.must(f"cp -R {TOP}/Tools/Demos/Web/postgres {image}")
-        start = (image / "start").read_text()
-        (image / "start").write_text(start.replace("'host all all all scram-sha-256'", method))
-        parts = ["bin/postgres", "bin/initdb", "bin/psql", "lib/plpgsql.so", "lib/dict_snowball.so"]
-        shared = [f"/usr/share/postgresql/{folder.name}", "/usr/share/zoneinfo/UTC"]
-        self.cluster.control("image", "postgres", image, *(folder / part for part in parts), *shared)
+        add_postgres_image(self.cluster)
 
     @once
     def add_program(self, name):
         """Lets tasks run `php` or `gitea`."""
         if name == "gitea":
             need("git")
-            self.must(f"cp {fetch_gitea()} programs")
+            self.must(f"cp {fetched("gitea")} programs")
         else:
             php_extension()
 
@@ -209,7 +187,7 @@ class Servers:
     def add_image(self, name):
         """An image with what `php` or `gitea` needs beside /srv/programs, which its tasks mount."""
         if name == "gitea":
-            parts = ["/usr/bin/git", *re.findall(r"/\S+", subprocess.check_output(["ldd", fetch_gitea()], text=True))]
+            parts = ["/usr/bin/git", *re.findall(r"/\S+", subprocess.check_output(["ldd", fetched("gitea")], text=True))]
         else:
             parts = ["/usr/bin/php", php_extension(), "/usr/share/zoneinfo/UTC"]
         self.cluster.control("image", name, PROGRAMS, *parts)

@@ -104,7 +104,8 @@ import Wire
         #expect(entry?.launch?.task == task.id)
         bench.assign(2, removed: task.id)
         try #require(bench.wait { bench.driver.driven.isEmpty })
-        #expect(entry == nil)
+        // The node's last read of the log may still need the task's values.
+        #expect(bench.wait { entry == nil })
         bench.driver.retryLater(in: task.id) { _ in }
         bench.driver.handleTaskEvent(task.id, .ended(code: 1, reason: ""))
         bench.driver.recordChange(of: task.id)

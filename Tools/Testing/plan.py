@@ -20,7 +20,7 @@ BOOTED = ["ClusterUp", "StoppedUpgrade", "Operations", "RecoveryPages", "Package
 # The suites of --rest: booted hosts, real engines, the browser, other foreign programs, and the costliest others.
 # They begin in this order, so a suite that takes long belongs near the top.
 HEAVY = ["Team", *BOOTED, "ShippedDrivers", "NetworkFaults", "GatewayReplay", "Containers", "Database"]
-HEAVY += ["IdentityTokens", "LoginsInUse"]
+HEAVY += ["IdentityTokens", "LoginsInUse", "RestoredStacks", "DefaultLock"]
 HEAVY += ["ContainerPages", "GatewayClients", "Engine", "Roles", "ContainerTargets", "Web", "Locking", "StackLogins"]
 HEAVY += ["NetworkIsolation", "Issuers", "DataSafety", "ImageVolumes", "FailedUpdates", "Logs", "Lifetime"]
 HEAVY += ["Leaks", "GatewayDiscovery"]

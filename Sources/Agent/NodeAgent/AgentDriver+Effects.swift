@@ -305,6 +305,18 @@ extension AgentDriver {
 
     // MARK: - Leaving
 
+    /// Why the node must not stop its tasks; `nil`: they have nothing that the cluster lacks.
+    package var lossByLeaving: Failure? {
+        agent.onlyCopies.first.map { file in
+            Failure(
+                .conflict, "this node has not left, since task \(file.taskName) has the only copy of \(file.name)",
+                why: "the cluster was restored from a backup that lacks it",
+                try:
+                    "the advice of value-unknown, in conclave problem ls on a manager; or conclave swarm leave --discard"
+            )
+        }
+    }
+
     func concludeLeave() {
         guard leaveDone != nil, agent.unfinishedTasks.isEmpty, let done = leaveDone else { return }
         leaveDone = nil

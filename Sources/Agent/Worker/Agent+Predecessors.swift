@@ -20,6 +20,15 @@ extension Agent {
         }
     }
 
+    /// Whether a restored cluster has given `held` the address of an unrelated task that is held back. Waiting could last for
+    /// ever, as when that task needs a login from the database that `held` runs. A replacement gets another address.
+    func hasTakenAddress(_ held: HeldTask) -> Bool {
+        heldBack.contains { id in
+            guard let old = tasks[id], id != held.task.id else { return false }
+            return old.task.sharesAddress(with: held.task) && !old.task.sharesWork(with: held.task)
+        }
+    }
+
     /// Whether another task of the slot may still write to a kept volume that `held` has got. The leader stops that task
     /// once it hears of this, whatever the update order says (M2).
     func awaitsKeptVolume(_ held: HeldTask) -> Bool {
@@ -54,9 +63,13 @@ extension StoredTask {
         }
     }
 
+    fileprivate func sharesAddress(with other: StoredTask) -> Bool {
+        addresses.contains { mine in other.addresses.contains { $0.address == mine.address && mine.address != 0 } }
+    }
+
     /// Whether the two have the same address or a port of the host.
     fileprivate func sharesEndpoint(with other: StoredTask) -> Bool {
-        addresses.contains { mine in other.addresses.contains { $0.address == mine.address && mine.address != 0 } }
+        sharesAddress(with: other)
             || ports.contains { $0.isHostMode && other.ports.filter(\.isHostMode).contains(where: $0.collides) }
     }
 }

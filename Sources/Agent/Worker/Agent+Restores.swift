@@ -28,6 +28,11 @@ extension Agent {
         return newestFirst.prefix(fitting: Self.listBytes / 8)
     }
 
+    /// The values that only this node's tasks have, and that no driver can make again.
+    package var onlyCopies: [GuardedFile] {
+        guardedFiles.filter { heldBack.contains($0.taskID) && $0.guarded?.isRenewable != true }
+    }
+
     mutating func holdBackTasks(after answer: Registered) {
         guard exchange(&era, with: answer.era) != answer.era else { return heldBack = Set(answer.heldBack) }
         heldBack = Set(guardedFiles.map(\.taskID))

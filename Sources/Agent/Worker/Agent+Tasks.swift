@@ -95,6 +95,10 @@ extension Agent {
         switch held.phase {
         case .accepted:
             guard siblings(of: held).allSatisfy({ $0.phase == .cleaned || $0.phase == .accepted }) else { return }
+            guard !hasTakenAddress(held) else {
+                let why = Fault(.volumeAway, text: "a task from before the restore still has its address")
+                return failTask(id, .rejected, why, &effects)
+            }
             guard !awaitsPredecessor(held) else {
                 if held.status.reason != .awaitsPredecessor { setTaskState(id, .accepted, "", .awaitsPredecessor) }
                 return

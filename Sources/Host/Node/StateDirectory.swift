@@ -356,7 +356,8 @@ final class StateDirectory {
         for name in try files.list(path) where ["keyring", "unlock", HalvesFile.name].contains(where: name.hasPrefix) {
             try KeyringFile.destroy(pathOf(name), files)
         }
-        for file in [pathOfCopy("identity"), pathOf(AutomaticBackups.markName)] where try files.status(file) != nil {
+        for file in [pathOfCopy("identity")] + AutomaticBackups.markNames.map(pathOf)
+        where try files.status(file) != nil {
             try files.remove(file)
         }
         for folder in Self.folders where try files.status(pathOf(folder)) != nil {

@@ -12,7 +12,11 @@ import Wire
 /// `status`, and for a manager that leaves and must know whether another has a copy.
 package final class AutomaticBackups {
     /// A file in the state directory. While it exists, purging the package keeps that directory.
-    package static let markName = "only-copy"
+    private static let markName = "only-copy"
+    /// Another one, which exists while other managers keep automatic backups too. A manager that is demoted while it is off
+    /// never reads its log again, and knows only this.
+    private static let companyName = "backup-elsewhere"
+    package static let markNames = [markName, companyName]
 
     private unowned let manager: Manager
     private let directory: String
@@ -31,8 +35,8 @@ package final class AutomaticBackups {
     /// Whether the backup was deleted for good. A manager that leaves runs on until its tasks have stopped.
     private var isHandedOver = false
     private var nextSurvey = Moment.zero
-    /// Whether the mark exists; `nil`: not known.
-    private var hasMark: Bool?
+    /// Whether each of those files exists, where that is known.
+    private var marks: [String: Bool] = [:]
     /// Those who wait for the backup that is due or being written.
     private var waiting: [() -> Void] = []
 
@@ -48,7 +52,7 @@ package final class AutomaticBackups {
     }
 
     private var folder: BackupFolder { BackupFolder(manager, path: directory, keep: 1) }
-    private var markPath: String { "\(manager.stateDirectory)/\(Self.markName)" }
+    private func path(ofMark name: String) -> String { "\(manager.stateDirectory)/\(name)" }
 
     func stopBackups() {
         worker.finishThread {}
@@ -71,7 +75,7 @@ package final class AutomaticBackups {
     func tickBackups() {
         guard !isHandedOver else { return }
         guard hasCaughtUp else { return catchUp() }
-        updateMark()
+        updateMarks()
         guard let key = manager.store.recoveryKey else { return }
         if pacer.isDue(at: manager.now) { storeBackup(for: key) }
         if nextSurvey <= manager.now, !pacer.isWriting { surveyFolder(key) }
@@ -116,7 +120,7 @@ package final class AutomaticBackups {
         if !why.isEmpty, report.failure.isEmpty { manager.logger.error("the automatic backup has failed: \(why)") }
         report.failure = why
         nextSurvey = .zero
-        updateMark()
+        updateMarks()
         for done in exchange(&waiting, with: []) { done() }
     }
 
@@ -163,11 +167,22 @@ package final class AutomaticBackups {
         return store.hasSoleValue(after: max(own ?? .zero, store.knowsRecoveryKeys ? record.through : record.stored))
     }
 
-    private func updateMark() {
-        guard case let isWanted = hasOnlyCopy, hasMark != isWanted, worker.pending < 4 else { return }
-        hasMark = isWanted
+    /// The other managers' backups for the present key.
+    private var otherBackups: [AutomaticBackup] {
+        let key = manager.store.recoveryKey?.key
+        return manager.store.automaticBackups.filter { $0.member != report.member && !$0.path.isEmpty && $0.key == key }
+    }
+
+    private func updateMarks() {
+        updateMark(Self.markName, isWanted: hasOnlyCopy)
+        updateMark(Self.companyName, isWanted: otherBackups.contains(where: \.failure.isEmpty))
+    }
+
+    private func updateMark(_ name: String, isWanted: Bool) {
+        guard marks[name] != isWanted, worker.pending < 4 else { return }
+        marks[name] = isWanted
         let files = manager.environment.files
-        let path = markPath
+        let path = path(ofMark: name)
         worker.submit({
             if isWanted { try? files.replace(path, with: Bytes(), mode: 0o600) } else { _ = try? files.remove(path) }
         }) {}
@@ -188,18 +203,17 @@ package final class AutomaticBackups {
         var needed = Index.zero
         for (_, secret) in store.secrets { needed = max(needed, secret.meta?.revision ?? .zero) }
         if through != nil { needed = min(needed, report.index) }
-        let isElsewhere = store.automaticBackups.contains {
-            $0.member != report.member && !$0.path.isEmpty && $0.key == store.recoveryKey?.key && $0.index >= needed
-        }
+        let hadCompany = !hasCaughtUp && (try? folder.files.status(path(ofMark: Self.companyName))) != nil
+        let isElsewhere = hadCompany || otherBackups.contains { $0.index >= needed }
         if !isElsewhere, !report.path.isEmpty {
             manager.logger.warning(
                 "the automatic backup stays, since no other manager has a current one", ["file": report.path])
         }
         isHandedOver = isElsewhere
         let folder = folder
-        let mark = markPath
+        let paths = Self.markNames.map { path(ofMark: $0) }
         worker.submit({
-            _ = try? folder.files.remove(mark)
+            for path in paths { _ = try? folder.files.remove(path) }
             if isElsewhere { try? folder.removeBackups() }
         }) {}
     }

@@ -25,6 +25,7 @@ struct Bench {
           age         stack, heap, descriptors, mounts and CPU of daemons that grow old; only when it is named
           scale       100000 secrets, 10000 services and 10000 tasks, beside a tenth of each; only when it is named
           rollout     what a rollout to 10000 tasks costs the leader, and its longest turn; only when it is named
+          backups     what automatic backups cost a manager with 100000 secrets; only when it is named
           idle        what idle workers cost their leader; only when it is named
           updates     one round of --beside etcd, as JSON; only when it is named. So is creations
           codec       the codec alone against libprotobuf; has options of its own
@@ -59,7 +60,7 @@ struct Bench {
         """
 
     private static let all = ["rotate", "reads", "starter", "burst", "schedules", "users", "failover", "reconnect"]
-    private static let onlyByName = ["age", "updates", "creations", "scale", "rollout", "idle", "report"]
+    private static let onlyByName = ["age", "updates", "creations", "scale", "rollout", "idle", "report", "backups"]
     private(set) var seconds = 3
     private(set) var valueBytes = 1024
     private(set) var keys = 1000
@@ -165,6 +166,7 @@ struct Bench {
             case "updates", "creations": try Writes(bench: self).run(isUpdate: name == "updates")
             case "scale": try Scale(bench: self).run()
             case "rollout": try Scale(bench: self).runRollouts()
+            case "backups": try BackupCost(bench: self).run()
             case "idle": try Scale(bench: self).runIdle()
             case "rotate": try Rotate(bench: self).run()
             case "starter": try StarterCost(bench: self).run()

@@ -42,7 +42,7 @@ struct Writes {
     }
 
     /// Requests as `conclave secret update` makes them, each with a new value for a random secret.
-    private func update() -> (Int) -> Operation {
+    func update() -> (Int) -> Operation {
         var random = SplitMix(seed: 1)
         let base = Random.bytes(max(8, bench.valueBytes), from: &random)
         let keys = bench.keys

@@ -18,8 +18,8 @@ final class HalfHolder {
     let overrides: [(manager: String, address: String)]
     /// The running node; `nil` while it is locked.
     weak var node: LocalNode?
-    /// The managers that have stored their keys plainly, because this node was their last opener.
-    var unlockedManagers: [String] = []
+    /// The managers that have stored their keys plainly, because this node leaves, and was their last opener.
+    var unlockedManagers: Set<String> = []
     private(set) var isLeaving = false
     private var links: [NodeID: HolderLink] = [:]
     private var isStopped = false
@@ -110,7 +110,7 @@ extension HalfHolder {
             return done(.failure(Self.refusal(for: left)))
         }
         let lines =
-            unlockedManagers.map(NodeLock.lossOfLastOpener)
+            exchange(&unlockedManagers, with: []).sorted().map(NodeLock.lossOfLastOpener)
             + left.map { "\($0.shownName) does not answer, and may need the recovery key when it starts" }
         done(.success(lines.joined(separator: "\n")))
     }

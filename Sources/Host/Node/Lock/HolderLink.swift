@@ -146,21 +146,16 @@ final class HolderLink {
     private func answerReceived(_ answer: Holding) {
         guard !isStopped, let known = holder.manager(manager) else { return }
         if answer.isReleased {
-            if answer.isUnlocked { holder.unlockedManagers = [known.shownName] + otherUnlocked(than: known) }
+            if answer.isUnlocked, holder.isLeaving { holder.unlockedManagers.insert(known.shownName) }
             holder.file.changeHalves({ $0.remove(for: known.nodeID) }, done: { _ in })
         } else if half == nil, let new = HolderHalf(answer.half) {
             peer?.onClosed = nil
-            holder.unlockedManagers = otherUnlocked(than: known)
             holder.file.changeHalves({ $0.add(new, for: known) }) { [weak self, logger = holder.logger] error in
                 if let error { logger.warning("the half of \(known.shownName)'s key can't be stored: \(error)") }
                 self?.beginRound(after: error == nil ? .zero : .seconds(60))
             }
         }
         peer?.closeChannel()
-    }
-
-    private func otherUnlocked(than manager: ManagerAddress) -> [String] {
-        holder.unlockedManagers.filter { $0 != manager.shownName }
     }
 }
 

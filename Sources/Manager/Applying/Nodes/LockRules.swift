@@ -15,7 +15,9 @@ enum LockRules {
         let isFirst = !tx.store.memberRows.contains { $0.id != id && isLocked($0) }
         let root = cluster.rootEpoch
         if isFirst, !tx.store.secrets.isEmpty { cluster.keyState?.unlockedRoot = root }
-        cluster.keyState?.want([.payload, .link])
+        // With another link key, the workers could not return to a second restore, if the first took the wrong backup.
+        let wasJustRestored = cluster.recreated != .zero && tx.time < cluster.recreated.adding(milliseconds: 600_000)
+        cluster.keyState?.want(wasJustRestored ? [.payload] : [.payload, .link])
         cluster.keyState?.purge = tx.index
         tx.put(cluster)
     }

@@ -76,9 +76,11 @@ extension ProblemFinder {
         switch check.outcome {
         case _ where check.version != secret.completed, .unspecified: break
         case .refused, .gone:
+            // The check has stopped before it tried the seed.
+            let reset = resetAdvice(forSeedOf: secret).map { "if the server refuses its administrator, \($0)" }
             add(
                 .loginRefused, "the login of \(secret.name) does not work: ",
-                try: "conclave secret rotate \(secret.name); or fix it at the server, then \(again)")
+                try: "conclave secret rotate \(secret.name); " + (reset ?? "or fix it at the server, then \(again)"))
         case .seedRefused:
             add(
                 .seedRefused, "the next rotation of \(secret.name) will fail: ",

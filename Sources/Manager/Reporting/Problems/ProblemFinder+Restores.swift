@@ -22,30 +22,41 @@ extension ProblemFinder {
         let files = observed.unknownValues.flatMap { node, files in
             files.filter { store.valueGuards.isUnknown($0, on: node) }.map { (node: node, file: $0) }
         }
-        return Dictionary(grouping: files, by: \.file.name).sorted { $0.key < $1.key }.compactMap { _, same in
+        let byName = Dictionary(grouping: files, by: \.file.name)
+        return byName.sorted { $0.key < $1.key }.compactMap { name, same in
+            // A login's user name is renewed together with it.
+            if let head = store.secret(named: name)?.head, byName[head] != nil, head != name { return nil }
             let newest = same.max {
                 ($0.file.guarded?.created ?? .zero, $0.file.taskID) < (
                     $1.file.guarded?.created ?? .zero, $1.file.taskID
                 )
             }
-            guard let (id, file) = newest, let node = store.node(id).map(store.shownName) else { return nil }
-            let noun = file.guarded?.isDataKey == true ? "data key" : "login"
+            guard let (id, file) = newest, let row = store.node(id) else { return nil }
+            let node = store.shownName(row)
+            let host = SocketAddress(row.address)?.host ?? node
+            let noun =
+                file.guarded?.isDataKey == true ? "data key" : file.guarded?.isRenewable == true ? "login" : "password"
             return Problem(
                 .valueUnknown, file.object, since: store.valueGuards.era,
                 "task \(file.taskName.printable) on \(node) has a newer \(noun) \(file.name.printable) than the restored cluster, and is left as it is",
-                try: takeOverAdvice(for: file, on: node))
+                try: takeOverAdvice(for: file, at: host, among: Set(byName.keys)))
         }
     }
 
-    private func takeOverAdvice(for file: GuardedFile, on node: String) -> String {
+    /// - Parameter unknown: the names of all secrets with this problem.
+    private func takeOverAdvice(for file: GuardedFile, at host: String, among unknown: Set<String>) -> String {
         let name = file.name.printable.shellWord
         let accept = "conclave problem accept value-unknown \(name)"
         let secret = store.secret(file.secretID)
         guard file.guarded?.isRenewable != true else {
-            return secret.map { "conclave secret rotate \(store.head(of: $0).name)" }
-                ?? "deploy its service again; or, to stop the task: \(accept)"
+            guard let head = secret.map(store.head) else {
+                return "deploy its service again; or, to stop the task: \(accept)"
+            }
+            let seed = head.rotationSpec.seedNames.first(where: unknown.contains)
+            return (seed.map { "take \($0) over first, and then: " } ?? "") + "conclave secret rotate \(head.name)"
         }
-        let read = "ssh root@\(node) cat \(file.path.printable.shellWord.shellWord) | conclave secret"
+        let read =
+            "ssh root@\(host.printable.shellWord) cat \(file.path.printable.shellWord.shellWord) | conclave secret"
         guard secret != nil else {
             let mark = file.guarded?.isDataKey == true ? "--key data " : ""
             return "before it ends: \(read) create \(mark)\(name) -; deploy its service again; then: \(accept)"

@@ -129,7 +129,7 @@ final class Provisioner {
         do throws(Failure) {
             while true {
                 let states = try shell.observeHosts(file.hosts.filter(goal.needsState))
-                if goal == .up { try offerRecoveryKey(states) }
+                if goal == .up, try offerRecoveryKey(states) { isChanged = true }
                 let plan = plan(for: file, states)
                 let action = plan.nextAction(to: goal)
                 repeats = action == last ? repeats + 1 : 0
@@ -167,16 +167,20 @@ final class Provisioner {
     }
 
     /// Asks at the moment at which a file with `recovery-key` would have one set.
-    private func offerRecoveryKey(_ states: [Host: HostState]) throws(Failure) {
-        guard file.recoveryKey == nil, session.canAsk, !hasOfferedRecoveryKey else { return }
+    ///
+    /// - Returns: whether a key was set.
+    private func offerRecoveryKey(_ states: [Host: HostState]) throws(Failure) -> Bool {
+        guard file.recoveryKey == nil, session.canAsk, !hasOfferedRecoveryKey else { return false }
         var withKey = file
         withKey.recoveryKey = ""
-        guard case .setRecoveryKey(let manager) = plan(for: withKey, states).nextAction(to: .up) else { return }
+        guard case .setRecoveryKey(let manager) = plan(for: withKey, states).nextAction(to: .up) else { return false }
         hasOfferedRecoveryKey = true
         guard let key = try NewRecoveryKey.showAndConfirm(session) else {
-            return session.printNote(RecoveryKeyCommand.declined)
+            session.printNote(RecoveryKeyCommand.declined)
+            return false
         }
         try setRecoveryKey(key, through: manager)
+        return true
     }
 
     private func setRecoveryKey(_ key: NewRecoveryKey, through manager: Host) throws(Failure) {

@@ -196,10 +196,11 @@ enum SwarmCommands {
 
             A data key, a generated value, or one that "stack secure" has moved may exist only in the cluster. While it \
             has such values, its last manager leaves only if a backup has them, or with --discard. The same goes for a \
-            manager that can't reach the others. Such a manager's automatic backup stays on its disk.
+            manager that can't reach the others. Such a manager's automatic backup stays on its disk. After a restore, a \
+            node also needs --discard while one of its tasks has a key that the backup lacks.
             """,
         flags: [
-            .boolean("discard", nil, "With --force, leave even if values that exist nowhere else are lost"),
+            .boolean("discard", nil, "Leave even if values that exist nowhere else are lost"),
             .boolean(
                 "force", "f",
                 "Leave even if the cluster would lose its quorum, or if this manager is the last one or is locked"),
