@@ -26,7 +26,7 @@ struct StackExportTests {
     private func export(_ project: SecuredProject, _ text: String, dotEnv: String) throws -> StackExport {
         try StackExport(project.credentials(in: text, dotEnv: dotEnv).found, into: "/out") { name in
             project.values[String(name.dropFirst("shop_".count))].map {
-                SecretBox(SecretBytes(copying: Bytes(utf8: $0)))
+                SecretBox(text: $0)
             }
         }
     }

@@ -63,6 +63,13 @@ public final class SecretBox: Sendable, CustomStringConvertible, CustomReflectab
         self.bytes = bytes
     }
 
+    /// For a value that has been text already. The text itself stays in ordinary memory.
+    package convenience init(text: String) {
+        let copy = Bytes(utf8: text)
+        defer { copy.wipe() }
+        self.init(SecretBytes(copying: copy))
+    }
+
     public var count: Int { bytes.count }
     public var description: String { "secret of \(bytes.count) bytes" }
     public var customMirror: Mirror { Mirror(self, children: []) }

@@ -22,8 +22,6 @@ struct LockedPart {
 }
 
 extension SecretBox {
-    convenience init(text: String) { self.init(SecretBytes(copying: Bytes(utf8: text))) }
-
     convenience init(joining parts: [LockedPart]) {
         let joined = unsafe SecretBytes(count: parts.reduce(0) { $0 + $1.range.count }) { output in
             var start = 0

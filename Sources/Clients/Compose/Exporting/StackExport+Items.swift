@@ -14,7 +14,7 @@ extension StackExport {
             let subject = "the variable \(name) of \(found.key(of: spec))"
             guard
                 let filled = try fillTemplate(
-                    SecretBox(SecretBytes(copying: Bytes(utf8: text))), of: subject, for: program)
+                    SecretBox(text: text), of: subject, for: program)
             else { continue }
             variables[name] = try Self.text(of: filled, named: subject)
         }
@@ -61,7 +61,7 @@ extension StackExport {
 
     private func text(of config: StackDefinition.Item) -> SecretBox? {
         switch config.source {
-        case .content(let text): SecretBox(SecretBytes(copying: Bytes(utf8: text)))
+        case .content(let text): SecretBox(text: text)
         case .file(let path):
             (try? found.reader.context.text(path).get()).map { SecretBox(SecretBytes(copying: Bytes($0))) }
         case .external, .environment, .command, .generated, .driver, .member: nil

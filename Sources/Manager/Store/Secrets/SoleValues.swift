@@ -6,9 +6,6 @@ import Wire
 // losing them can't be undone, so they call for a backup.
 
 extension Secret {
-    /// The note of a random password that the client has made for a database, and that nobody has seen.
-    package static let unseenPasswordNote = "set by stack retire-passwords"
-
     /// When the newest version was stored, if it is a sole value.
     var soleValueTime: Timestamp? {
         guard let last = versions.indices.last else { return nil }

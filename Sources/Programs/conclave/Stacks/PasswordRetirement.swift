@@ -4,7 +4,6 @@ import Compose
 import DriverContract
 import Meanings
 import Model
-import Store
 import Text
 import Wire
 

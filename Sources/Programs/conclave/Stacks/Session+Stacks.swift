@@ -34,11 +34,3 @@ extension Session {
         return preview.objects.allSatisfy(\.keepsValue)
     }
 }
-
-extension SecretBox {
-    convenience init(text: String) {
-        let bytes = Bytes(utf8: text)
-        defer { bytes.wipe() }
-        self.init(SecretBytes(copying: bytes))
-    }
-}

@@ -26,6 +26,8 @@ extension SecretSpec {
 extension Secret {
     /// The note of a version that `stack secure` has taken from a stack's files.
     package static let plainTextNote = "moved from plain text by stack secure"
+    /// The note of a random password that the client has made for a database, and that nobody has seen.
+    package static let unseenPasswordNote = "set by stack retire-passwords"
 
     /// Whether the value in use is one that has been in a stack's files.
     package var wasPlainText: Bool { self[version: completed]?.note == Self.plainTextNote }
