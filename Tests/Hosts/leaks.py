@@ -120,7 +120,8 @@ def leaks():
         restart()
 
         everything = cluster.must("m1", "conclave stack logs shop")
-        expect(canaries.marks[0] in everything, "an administrator gets every byte, also of ended tasks")
+        expect(canaries.marks[-2] in everything, "an administrator gets every byte of a running task")
+        expect(canaries.marks[0] not in everything, "the node has masked the logs of ended tasks")
         for way, text in (read_every_way(reader) | {"a follower": reader.must("cat follow.out")}).items():
             expect("a harmless line" in text and "url db://app:***@db" in text, f"{way} has the logs", text[-500:])
             canaries.expect_none(way, text)

@@ -84,9 +84,7 @@ def own_tpm():
         boot("first")
         await_secret(cluster, "the TPM opens the manager")
         boot("second")
-        within(
-            20, "another TPM does not", lambda: "TPM does not open" not in cluster.run("m1", "conclave status")[1]
-        )
+        within(20, "another TPM does not", lambda: "TPM does not open" not in cluster.run("m1", "conclave status")[1])
         before = (home / "state" / "keyring").read_bytes()
         cluster.must("m1", f"conclave swarm unlock <{home}/key")
 

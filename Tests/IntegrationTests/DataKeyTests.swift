@@ -48,9 +48,9 @@ struct DataKeyTests {
         try site.write("services: {app: {\(Site.task), environment: {\(variables)}}}", to: "compose.yml")
         let secured = try site.shell("conclave stack secure --yes shop")
         #expect(secured.contains("conclave secret update --key data shop_app_key"))
-        #expect(!secured.contains("--key data shop_secret_key") && !secured.contains("--key data shop_api_token"))
-        // On a terminal, the answers are for APP_KEY and ENCRYPTION_KEY in some order.
-        let asked = try site.shell("printf 'y\\nn\\n' | script -qec 'conclave stack secure shop' /dev/null")
+        #expect(secured.contains("--key data shop_secret_key") && !secured.contains("--key data shop_api_token"))
+        // On a terminal, the answers are for the three keys in some order.
+        let asked = try site.shell("printf 'y\\nn\\nn\\n' | script -qec 'conclave stack secure shop' /dev/null")
         #expect(asked.components(separatedBy: "Marked as a data key").count == 2, "\(asked)")
 
         let deploy = "conclave stack deploy --wait -c compose.secure.yml shop"

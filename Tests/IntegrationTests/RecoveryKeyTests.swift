@@ -72,11 +72,13 @@ import Testing
         }
     }
 
-    @Test func `a manager that is demoted while it is off deletes its backup`() throws {
+    @Test(arguments: [false, true])
+    func `a manager that is demoted while it is off deletes its backup`(isLocked: Bool) throws {
         let cluster = try TestCluster("offdemoted")
         defer { cluster.tearDown() }
         try cluster.form(managers: ["m1", "m2", "m3"])
         try cluster.must("m1", "swarm", "recovery-key", "--save", cluster.base.appending(path: "key").path)
+        if isLocked { try cluster.must("m1", "swarm", "update", "--autolock=true") }
         let mark = cluster.state("m3").appending(path: "backup-elsewhere").path
         try cluster.waitUntil("m3 has a backup, and knows of another") {
             !backups(of: "m3", cluster).isEmpty && FileManager.default.fileExists(atPath: mark)

@@ -31,6 +31,11 @@ import Testing
         if isTaskNew { try must("service update --force --update-monitor 100ms ledger") }
 
         cluster.kill("m1")
+        try cluster.waitUntil("w1 is cut off") {
+            try cluster.ask("status --format {{.HasSession}}", on: "w1").lines == ["false"]
+        }
+        let cutOff = try cluster.ask("swarm leave --force", on: "w1")
+        try #require(cutOff.code != 0 && cutOff.errors.contains("ledger-key is in /"), "\(cutOff.all)")
         try FileManager.default.removeItem(at: cluster.state("m1"))
         try cluster.start("m1")
         try must("backup restore --name m1 --key \(path("key")) \(path("backup"))")
@@ -46,7 +51,7 @@ import Testing
         try cluster.waitUntil("w1 holds its task back") { try !advice(of: "value-unknown", cluster).isEmpty }
         let left = try cluster.ask("swarm leave --force", on: "w1")
         try #require(left.code != 0 && left.errors.contains("the only copy of ledger-key"), "\(left.all)")
-        let words = try #require(advice(of: "value-unknown secret ledger-key", cluster).first).split(separator: " ")
+        let words = try #require(advice(of: "value-unknown value ledger-key", cluster).first).split(separator: " ")
         let file = try #require(words.first { $0.hasPrefix(cluster.base.path) })
         let value = try String(contentsOfFile: String(file), encoding: .utf8)
         #expect(value == "new")

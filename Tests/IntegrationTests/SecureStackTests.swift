@@ -209,9 +209,11 @@ struct SecureStackTests {
         let specs = try project.must("service inspect --format '{{json .Spec}}' shop_a shop_b")
         let leaks = (specs + report).components(separatedBy: "\",\"").filter { $0.contains(Author.mark) }
         #expect(specs.contains("V_PRIVATE_KEY") && leaks.isEmpty, "seed \(seed): \(leaks)")
+        if let compose = FetchedProgram.compose { try expectExport(of: project, toGive: before, in: compose) }
+    }
 
-        // The way back, without the shell's variables and the `env_file` that had the values.
-        guard let compose = FetchedProgram.compose else { return }
+    /// The way back, without the shell's variables and the `env_file` that had the values.
+    private func expectExport(of project: Project, toGive before: [Set<Data>], in compose: String) throws {
         try project.write("", to: "app.env")
         let printed = try project.ask("stack export shop values")
         try #require(printed.code == 0 && !printed.all.contains(Author.mark), "\(printed.all)")
@@ -224,7 +226,7 @@ struct SecureStackTests {
         for (name, wanted) in zip(["a", "b"], before) {
             let got = Set(judged[object: "services"][object: name].variableBytes.map { Data($0) })
             let changed = wanted.symmetricDifference(got).map { String(decoding: $0, as: UTF8.self).debugDescription }
-            #expect(changed.sorted() == [], "seed \(seed)")
+            #expect(changed.sorted() == [])
         }
     }
 

@@ -179,7 +179,7 @@ class Servers:
         """Lets tasks run `php` or `gitea`."""
         if name == "gitea":
             need("git")
-            self.must(f"cp {fetched("gitea")} programs")
+            self.must(f"cp {fetched('gitea')} programs")
         else:
             php_extension()
 
@@ -187,7 +187,10 @@ class Servers:
     def add_image(self, name):
         """An image with what `php` or `gitea` needs beside /srv/programs, which its tasks mount."""
         if name == "gitea":
-            parts = ["/usr/bin/git", *re.findall(r"/\S+", subprocess.check_output(["ldd", fetched("gitea")], text=True))]
+            parts = [
+                "/usr/bin/git",
+                *re.findall(r"/\S+", subprocess.check_output(["ldd", fetched("gitea")], text=True)),
+            ]
         else:
             parts = ["/usr/bin/php", php_extension(), "/usr/share/zoneinfo/UTC"]
         self.cluster.control("image", name, PROGRAMS, *parts)

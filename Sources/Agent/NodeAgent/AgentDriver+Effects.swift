@@ -305,16 +305,25 @@ extension AgentDriver {
 
     // MARK: - Leaving
 
-    /// Why the node must not stop its tasks; `nil`: they have nothing that the cluster lacks.
-    package var lossByLeaving: Failure? {
-        agent.onlyCopies.first.map { file in
-            Failure(
+    /// Why the node must not stop its tasks; `nil`: they have nothing that the cluster may lack.
+    ///
+    /// - Parameter isManager: a manager's own state has what its tasks have, and a guard of its own.
+    package func lossByLeaving(isManager: Bool) -> Failure? {
+        let discard = "conclave swarm leave --force --discard"
+        if let file = agent.onlyCopies.first {
+            return Failure(
                 .conflict, "this node has not left, since task \(file.taskName) has the only copy of \(file.name)",
                 why: "the cluster was restored from a backup that lacks it",
-                try:
-                    "the advice of value-unknown, in conclave problem ls on a manager; or conclave swarm leave --discard"
-            )
+                try: "the advice of value-unknown, in conclave problem ls on a manager; or \(discard)")
         }
+        var keys = isManager ? [] : agent.unconfirmedKeys
+        guard !keys.isEmpty else { return nil }
+        stamp(&keys)
+        let paths = Dictionary(keys.map { ($0.name, $0.path) }) { newest, _ in newest }.sorted { $0.key < $1.key }
+        return Failure(
+            .conflict, "this node has not left, since no manager can confirm that the cluster has its tasks' data keys",
+            why: paths.map { "\($0.key) is in \($0.value)" }.joined(separator: ", "),
+            try: "if the cluster is lost or was restored from a backup, copy those files; then \(discard)")
     }
 
     func concludeLeave() {

@@ -39,7 +39,8 @@ extension AgentDriver {
             let printable = exchange(&entry.printable, with: PrintableValues())
             let mustGo = !printable.isComplete && entry.note?.hasLoggedValue == true
             guard mustGo || !printable.values.isEmpty else { return }
-            let (files, path) = (environment.files, plan.options.logPath(of: id))
+            let files = environment.files
+            let path = plan.options.logPath(of: id)
             environment.work.diskJob {
                 let isMasked = !mustGo && (try? Self.mask(printable.values, in: path, files)) != nil
                 if !isMasked { TaskRecords.removeLog(path, files) }

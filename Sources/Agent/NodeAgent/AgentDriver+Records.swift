@@ -16,6 +16,8 @@ extension AgentDriver {
             note.isOver == (held.phase == .cleaning) && note.shown.isEmpty == shown.isEmpty
             && !hasUnrecordedNotice(id) && note.task?.serviceRevision == held.task.serviceRevision
             && note.task?.status?.containerID ?? "" == held.status.containerID
+            // After a restore, the leader may have no later version to send.
+            && note.shown.map(\.guarded) == shown.map(\.guarded)
             // Only the record keeps the time at which a task began to run.
             && (held.status.state != .running || note.task?.status?.state == .running)
         guard isKnown else { return writeRecord(noteOf: held, done: done) }

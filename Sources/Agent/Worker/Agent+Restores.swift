@@ -9,9 +9,12 @@ import Wire
 extension Agent {
     /// The guarded values of another era that running tasks have, the newest first. The driver adds their paths.
     var guardedFiles: [GuardedFile] {
-        guard let era else { return [] }
+        era.map { era in runningFiles { $0.era != era } } ?? []
+    }
+
+    private func runningFiles(where isWanted: (ValueGuard) -> Bool) -> [GuardedFile] {
         let files = order.compactMap { tasks[$0] }.filter { $0.isLive && !$0.isStopping }.flatMap { held in
-            held.files.shown.filter { ($0.guarded?.era ?? era) != era }.map { line in
+            held.files.shown.filter { $0.guarded.map(isWanted) ?? false }.map { line in
                 var file = GuardedFile()
                 file.taskID = held.task.id
                 file.taskName = held.task.name
@@ -32,6 +35,9 @@ extension Agent {
     package var onlyCopies: [GuardedFile] {
         guardedFiles.filter { heldBack.contains($0.taskID) && $0.guarded?.isRenewable != true }
     }
+
+    /// The data keys of running tasks. Without a session, the node can't know whether a restore has lost them.
+    package var unconfirmedKeys: [GuardedFile] { isActive ? [] : runningFiles { $0.isDataKey } }
 
     mutating func holdBackTasks(after answer: Registered) {
         guard exchange(&era, with: answer.era) != answer.era else { return heldBack = Set(answer.heldBack) }

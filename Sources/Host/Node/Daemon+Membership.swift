@@ -348,7 +348,9 @@ extension Daemon {
         guard node != nil else {
             return done(.failure(Failure(.denied, "This node is not part of a swarm").because(.notInCluster)))
         }
-        if !requested.discards, let loss = node?.agent?.lossByLeaving { return done(.failure(loss)) }
+        if !requested.discards, let loss = node?.agent?.lossByLeaving(isManager: servingManager != nil) {
+            return done(.failure(loss))
+        }
         guard let manager = servingManager else {
             // A removed node is no longer a holder that anybody counts on.
             return releaseHalves(force: requested.force || isRemoved, done) { [weak self] in

@@ -29,7 +29,7 @@ package final class ManagerKeys {
     /// The keys that a job needs to seal values; `nil` until the payload key in use has arrived.
     package func sealer(for state: Cluster?) -> Sealer? {
         guard let keys = cluster, let epoch = state?.payloadEpoch else { return nil }
-        let isLasting = !EarlierRules(level: state?.level ?? 0).forgetsLeakedValues
+        let isLasting = state?.level ?? 0 >= 14
         return Sealer(holder.keyring.clusterID, keys: keys, epoch: epoch, lastingKey: isLasting ? digestKey : nil)
     }
 

@@ -167,10 +167,12 @@ package final class AutomaticBackups {
         return store.hasSoleValue(after: max(own ?? .zero, store.knowsRecoveryKeys ? record.through : record.stored))
     }
 
-    /// The other managers' backups for the present key.
+    /// The other managers' backups that the present key opens, or the key of this manager's own.
     private var otherBackups: [AutomaticBackup] {
-        let key = manager.store.recoveryKey?.key
-        return manager.store.automaticBackups.filter { $0.member != report.member && !$0.path.isEmpty && $0.key == key }
+        let keys = [manager.store.recoveryKey?.key, report.key]
+        return manager.store.automaticBackups.filter {
+            $0.member != report.member && !$0.path.isEmpty && keys.contains($0.key)
+        }
     }
 
     private func updateMarks() {
@@ -216,6 +218,16 @@ package final class AutomaticBackups {
             for path in paths { _ = try? folder.files.remove(path) }
             if isElsewhere { try? folder.removeBackups() }
         }) {}
+    }
+
+    /// The same for a manager that was demoted while it was locked, and so has never started.
+    package static func handOverBackup(
+        of identity: NodeIdentity, in directory: String, stateDirectory: String, _ files: any Files
+    ) throws(SystemError) {
+        if try files.status("\(stateDirectory)/\(companyName)") != nil {
+            try BackupFolder(identity, in: stateDirectory, files, path: directory, keep: 1).removeOwnBackups()
+        }
+        for name in markNames { try files.remove("\(stateDirectory)/\(name)") }
     }
 }
 

@@ -123,6 +123,11 @@ struct BackupFolder: Sendable {
         for name in automaticNames { try files.remove("\(path)/\(name)") }
     }
 
+    /// The same for one that does not know which other managers share the folder.
+    func removeOwnBackups() throws(SystemError) {
+        for name in names(.automatic) where isFile(name, of: member) { try files.remove("\(path)/\(name)") }
+    }
+
     /// Whether the folder is in the same file system as `other`, so that one dead disk would take both.
     func isBeside(_ other: String) -> Bool {
         files.diskUsage(at: path).map { $0.device == files.diskUsage(at: other)?.device } == true
@@ -238,11 +243,14 @@ struct BackupFolder: Sendable {
 
 extension BackupFolder {
     init(_ manager: Manager, path: String, keep: Int) {
+        self.init(manager.identity, in: manager.stateDirectory, manager.environment.files, path: path, keep: keep)
+        peers = manager.store.automaticBackups.map(\.member).filter { $0 != member }
+    }
+
+    init(_ identity: NodeIdentity, in stateDirectory: String, _ files: any Files, path: String, keep: Int) {
         self.init(
-            files: manager.environment.files, path: path, keep: keep,
-            cluster: "conclave-\(manager.identity.clusterID.short)", member: manager.identity.member,
-            memory: "\(manager.stateDirectory)/backups",
-            peers: manager.store.automaticBackups.map(\.member).filter { $0 != manager.identity.member })
+            files: files, path: path, keep: keep, cluster: "conclave-\(identity.clusterID.short)",
+            member: identity.member, memory: "\(stateDirectory)/backups")
     }
 
     /// Seals a manager's state, and stores it.

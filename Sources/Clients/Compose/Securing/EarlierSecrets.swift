@@ -156,7 +156,8 @@ package struct EarlierSecrets {
         let written = Array(template.utf8).dropLast(template.utf8.last == 0x0a ? 1 : 0)
         let actions = actions(in: template)
         guard let first = actions.first, let last = actions.last else { return nil }
-        let (start, end) = (written[..<first.range.lowerBound], written[last.range.upperBound...])
+        let start = written[..<first.range.lowerBound]
+        let end = written[last.range.upperBound...]
         var rest = Array(value.utf8)[...]
         guard rest.count > start.count + end.count, rest.starts(with: start), rest.suffix(end.count) == end else {
             return nil

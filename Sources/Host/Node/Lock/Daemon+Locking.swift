@@ -125,6 +125,14 @@ extension Daemon {
         }
         locked.stopAsking()
         logger.info("this node was demoted while it was locked, and is a worker now")
+        if let directory = makeParts().automaticBackupDirectory {
+            do throws(SystemError) {
+                try AutomaticBackups.handOverBackup(
+                    of: locked.identity, in: directory, stateDirectory: state.path, environment.files)
+            } catch {
+                logger.warning("the automatic backup stays: \(error)")
+            }
+        }
         do throws(Failure) {
             if let (identity, keyring) = try state.loadNode() { try resumeNode(identity, keyring) }
         } catch {

@@ -33,7 +33,9 @@ final class HalvesFile {
 
     /// Writes the file again if the disk no longer has it, as the next boot would find out.
     func checkDisk() {
-        let (path, files, expected) = (path, environment.files, content)
+        let path = path
+        let files = environment.files
+        let expected = content
         environment.work.diskJob {
             Self.read(path, files) ?? HeldHalves() == expected
         } done: { [weak self] isIntact in

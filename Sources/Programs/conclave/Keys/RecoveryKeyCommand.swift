@@ -105,7 +105,22 @@ enum RecoveryKeyCommand {
         }
         _ = try session.askDaemon(.changeCluster(change))
         LockCommands.awaitLock(session)
+        awaitFirstLocks(session)
         let move = key.file.isEmpty ? "" : " Keep \(key.file.printable) away from the managers' disks."
         session.printNote("The recovery key is set, and each manager keeps a backup for it.\(move)")
+    }
+
+    /// A manager's first lock rotates the link key, which would outdate a backup that is created at once. Never fails, since the
+    /// key is set.
+    private static func awaitFirstLocks(_ session: Session) {
+        // A manager takes up to a second to name the hosts that it asks, and there may be none.
+        let invitations = ContinuousClock.now + .seconds(2)
+        _ = try? session.poll(for: .seconds(15)) { (ask) throws(Failure) in
+            let status = try ClusterStatus(leaders: try ask(.getStatus(GetStatus())))
+            guard let keys = status.keys, !keys.autolock, !keys.noDefaultLock, status.nodesReady > 1 else { return nil }
+            let locks = status.members.filter(\.isInTouch).map { $0.lock ?? NodeLock() }
+            let isLocking = locks.contains { !$0.isLocked && (!$0.holders.isEmpty || .now < invitations) }
+            return isLocking || keys.turning ? "the managers' locks" : nil
+        }
     }
 }

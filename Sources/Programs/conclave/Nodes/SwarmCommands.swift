@@ -196,8 +196,9 @@ enum SwarmCommands {
 
             A data key, a generated value, or one that "stack secure" has moved may exist only in the cluster. While it \
             has such values, its last manager leaves only if a backup has them, or with --discard. The same goes for a \
-            manager that can't reach the others. Such a manager's automatic backup stays on its disk. After a restore, a \
-            node also needs --discard while one of its tasks has a key that the backup lacks.
+            manager that can't reach the others. Such a manager's automatic backup stays on its disk. A node also needs \
+            --discard while a task has a key that a restored cluster lacks, and so does a worker that has data keys and \
+            can't reach a manager.
             """,
         flags: [
             .boolean("discard", nil, "Leave even if values that exist nowhere else are lost"),

@@ -26,7 +26,7 @@ struct SecureCommand {
             files, their env_file entries and .env, and lists them without their values. On a terminal it asks about \
             each one. It stores the credentials as secrets, and writes compose.secure.yml next to compose.yml; with \
             the new file, every task gets the same variables as before. Your files are not changed, and nothing is \
-            deployed. For a name such as ENCRYPTION_KEY or APP_KEY, it offers to mark the secret as a data key.
+            deployed. For a name such as ENCRYPTION_KEY or SECRET_KEY, it offers to mark the secret as a data key.
 
             With --rotate, the new file also gives the clients of PostgreSQL, MariaDB and MySQL a login that a driver \
             replaces on that schedule. The command shows these changes, and says where it could not decide.

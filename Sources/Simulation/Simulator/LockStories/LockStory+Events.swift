@@ -77,20 +77,33 @@ extension LockStory {
         else { return }
         // A manager whose only opener is a node's new pair would not find it in that node's older snapshots.
         snapshots = []
-        try attempt(.joinCluster(JoinCluster { ($0.token, $0.managers) = (shown.token, [leader.address]) }), at: node)
+        try attempt(
+            .joinCluster(
+                JoinCluster {
+                    $0.token = shown.token
+                    $0.managers = [leader.address]
+                }), at: node)
     }
 
     private func changeRole(of node: SimulatedNode?, to role: Role) throws(Failure) {
         guard let node else { return }
         snapshots = []
-        let change = ChangeNode { ($0.reference, $0.role) = (node.host.name, role) }
+        let change = ChangeNode {
+            $0.reference = node.host.name
+            $0.role = role
+        }
         try interrupting { () throws(Failure) in try attempt(.changeNode(change)) }
     }
 
     private func compromise(_ node: SimulatedNode?) throws(Failure) {
         guard let node, let id = node.daemon?.inspectedNode else { return }
         snapshots = []
-        try attempt(.changeNode(ChangeNode { ($0.reference, $0.availability) = (node.host.name, .drain) }))
+        try attempt(
+            .changeNode(
+                ChangeNode {
+                    $0.reference = node.host.name
+                    $0.availability = .drain
+                }))
         try attempt(.changeCluster(ChangeCluster { $0.compromised = node.host.name }))
         try cluster.advance(
             for: 10,

@@ -182,7 +182,12 @@ package final class LockStory {
 
     func removeRow(_ row: Node) throws(Failure) {
         snapshots = []
-        try attempt(.deleteNode(DeleteNode { ($0.reference, $0.force) = (row.id.description, true) }))
+        try attempt(
+            .deleteNode(
+                DeleteNode {
+                    $0.reference = row.id.description
+                    $0.force = true
+                }))
     }
 
     /// How the locks differ from what the cluster's hosts allow; `nil`: they don't.
