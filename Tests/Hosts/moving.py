@@ -8,11 +8,10 @@ import json
 import os
 import re
 import shlex
-import subprocess
 from contextlib import contextmanager
-from pathlib import Path
 
-from cluster import CURL, DETACHED, SCALE, TOP, Skipped, booted, expect, within
+from cluster import CURL, DETACHED, SCALE, booted, expect, fetched, within
+from postgres import postgres_folder
 
 MOVE = "conclave import swarm --journal /srv/journal"
 PUBLIC = {"public": {"external": True}}
@@ -397,12 +396,8 @@ class Sites:
 
     def __init__(self, swarm):
         self.swarm = swarm
-        fetched = subprocess.run(
-            [TOP / "Tools/Support/fetch-program", "traefik", "traefik"], capture_output=True, check=False
-        )
-        if fetched.returncode or not (found := sorted(Path("/usr/lib/postgresql").glob("*/bin/postgres"))):
-            raise Skipped("Traefik comes by micromamba, and PostgreSQL from Debian")
-        self.programs = found[-1].parents[1]
+        traefik = fetched("traefik")
+        self.programs = postgres_folder()
         self.make_image()
         swarm.cluster.on_all("install -d -m 777 /srv/acks")
         swarm.must("docker node update --label-add db=shop w1")
@@ -416,7 +411,7 @@ class Sites:
             image="traefik",
             ports=[{"target": 80, "published": 80, "mode": "host"}],
             networks=["public"],
-            volumes=[f"{fetched.stdout.decode().strip()}:/traefik:ro", "/var/run/docker.sock:/var/run/docker.sock:ro"],
+            volumes=[f"{traefik}:/traefik:ro", "/var/run/docker.sock:/var/run/docker.sock:ro"],
             deploy={"placement": {"constraints": ["node.role==manager"]}},
         )
         swarm.must(f"ln -s {swarm.cluster.folder}/m1/engine/engine.sock /run/docker.sock; docker tag pg traefik")

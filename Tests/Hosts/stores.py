@@ -4,7 +4,7 @@ import json
 import shlex
 import subprocess
 
-from cluster import CURL, DETACHED, TOP, Skipped, booted, expect, need, within
+from cluster import CURL, DETACHED, TOP, Skipped, booted, expect, fetched, need, within
 from detours import deploying
 from people import Person
 
@@ -132,10 +132,9 @@ def stores():
     """Vault as an HTTP store, and moto as Secrets Manager and Parameter Store, each feed nginx; needs micromamba and PyPI"""
     need("nginx")
     python = [f"{TOP}/Tools/Support/with-pypi", f"{TOP}/Tests/Drivers"]
-    fetch = [TOP / "Tools/Support/fetch-program", "vault", "vault"]
-    vault = subprocess.run(fetch, stdout=subprocess.PIPE, text=True, check=False).stdout.strip()
-    if not vault or subprocess.run([*python, "-c", ""], check=False).returncode:
-        raise Skipped("Vault or moto can't be fetched")
+    vault = fetched("vault")
+    if subprocess.run([*python, "-c", ""], check=False).returncode:
+        raise Skipped("moto can't be fetched")
     with booted(m1="none") as cluster:
         prepare(cluster)
         dev = f"-dev -dev-no-store-token -dev-root-token-id=store-token -dev-listen-address={OUTSIDE}:8200"

@@ -174,7 +174,7 @@ final class ProblemWatch {
 
     private static func format(in end: HookEnd) -> NotifyContract.Format? {
         NotifyContract.Format.allCases.first {
-            end.files[Manager.formatFile] == SecretBox(SecretBytes(copying: Bytes(utf8: $0.rawValue)))
+            end.files[Manager.formatFile] == SecretBox(text: $0.rawValue)
         }
     }
 }

@@ -18,7 +18,7 @@ enum HookNames {
             ("hosts", hostsText(hosts, beside: SmallFile.text("/etc/hosts") ?? "")),
             ("nsswitch.conf", (others + ["hosts: \(sources)\n"]).joined(separator: "\n")),
         ]
-        return texts.map { (folder + $0, SecretBox(SecretBytes(copying: Bytes(utf8: $1)))) }
+        return texts.map { (folder + $0, SecretBox(text: $1)) }
     }
 
     /// The services' lines, and the host's without those names.

@@ -169,7 +169,7 @@ package struct GreedyUser {
                 $0.name = name
                 $0.labels = labels
             }
-            put.value = SecretBox(SecretBytes(copying: Bytes(utf8: "value")))
+            put.value = SecretBox(text: "value")
         }
     }
 

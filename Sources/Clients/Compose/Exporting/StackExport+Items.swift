@@ -12,10 +12,7 @@ extension StackExport {
         var variables: [String: String] = [:]
         for (name, text) in program.variables.sorted(by: { $0.key < $1.key }) where text.namesSecretOrConfig {
             let subject = "the variable \(name) of \(found.key(of: spec))"
-            guard
-                let filled = try fillTemplate(
-                    SecretBox(text: text), of: subject, for: program)
-            else { continue }
+            guard let filled = try fillTemplate(SecretBox(text: text), of: subject, for: program) else { continue }
             variables[name] = try Self.text(of: filled, named: subject)
         }
         for reference in program.secrets {

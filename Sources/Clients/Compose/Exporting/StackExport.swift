@@ -107,12 +107,8 @@ package struct StackExport {
     private static func source(in new: String, whichWas source: String, in old: String) -> String? {
         let bytes = Array(old.utf8)
         guard let range = bytes.firstRange(of: Array(source.utf8)) else { return nil }
-        let start = bytes[..<range.lowerBound]
-        let end = bytes[range.upperBound...]
-        guard new.utf8.count > start.count + end.count, new.utf8.starts(with: start),
-            new.utf8.suffix(end.count).elementsEqual(end)
-        else { return nil }
-        return new.text(in: start.count..<new.utf8.count - end.count)
+        return new.bytes(after: bytes[..<range.lowerBound], before: bytes[range.upperBound...])
+            .map { String(decoding: $0, as: UTF8.self) }
     }
 
     /// The files as Compose will read them.

@@ -158,11 +158,7 @@ package struct EarlierSecrets {
         guard let first = actions.first, let last = actions.last else { return nil }
         let start = written[..<first.range.lowerBound]
         let end = written[last.range.upperBound...]
-        var rest = Array(value.utf8)[...]
-        guard rest.count > start.count + end.count, rest.starts(with: start), rest.suffix(end.count) == end else {
-            return nil
-        }
-        rest = rest.dropFirst(start.count).dropLast(end.count)
+        guard var rest = value.bytes(after: start, before: end) else { return nil }
         var fitted: [Action] = []
         for (action, next) in zip(actions, actions.dropFirst()) {
             let text = written[action.range.upperBound..<next.range.lowerBound]

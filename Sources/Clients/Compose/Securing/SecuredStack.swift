@@ -14,7 +14,7 @@ package struct SecuredStack {
     package private(set) var moved: [Credential] = []
     package private(set) var logins: [RotatingLogin] = []
     package private(set) var leftovers: [StackCredentials.Leftover]
-    let found: StackCredentials
+    package let found: StackCredentials
 
     package init(_ found: StackCredentials, moving chosen: [Credential], rotating planned: [RotatingLogin] = []) {
         self.found = found
@@ -49,9 +49,6 @@ package struct SecuredStack {
         guard let reader = try? found.reader.renewed({ $0.envFileDefaults = [:] }) else { return nil }
         return StackDifference(from: lastFiles, to: files, reader)
     }
-
-    /// As the project's own files have them.
-    package var services: [ServiceSpec] { found.definition.services }
 
     package static func secretName(_ key: String, in stack: String) -> String { "\(stack)_\(key)" }
 

@@ -372,6 +372,15 @@ extension String {
     func text(in range: Range<Int>) -> String {
         String(decoding: utf8.dropFirst(range.lowerBound).prefix(range.count), as: UTF8.self)
     }
+
+    /// `nil`: the text has another start or end, or nothing between them.
+    func bytes(after start: ArraySlice<UInt8>, before end: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+        let all = Array(utf8)
+        guard all.count > start.count + end.count, all.starts(with: start), all.suffix(end.count) == end else {
+            return nil
+        }
+        return all.dropFirst(start.count).dropLast(end.count)
+    }
 }
 
 extension Array where Element: Hashable {

@@ -33,7 +33,7 @@ struct VariableParts {
     }
 
     private func substitutions(within range: Range<Int>) -> [Substitution] {
-        substitutions.filter { range.covers($0.range) }
+        substitutions.filter { range.contains($0.range) }
     }
 
     // MARK: - A variable that has had secrets
@@ -102,7 +102,7 @@ struct VariableParts {
         }
         for range in named.map(\.range) where CredentialWords.isCredential(at: range, in: value) {
             // The file knows better than a guess where a password with an @ ends.
-            if parts.contains(where: { $0.range.covers(range) }) { continue }
+            if parts.contains(where: { $0.range.contains(range) }) { continue }
             parts.removeAll { $0.range.overlaps(range) }
             parts.append(Part(range: range))
         }
@@ -118,20 +118,16 @@ struct VariableParts {
         let bytes = Array(value.utf8)
         let wanted = template.map(earlier.passwords)?.count ?? 0
         for (text, key) in found.standIns.sorted(by: { ($0.key.utf8.count, $0.key) > ($1.key.utf8.count, $1.key) }) {
-            for range in bytes.ranges(of: Array(text.utf8)) where !placed.contains(where: { $0.covers(range) }) {
+            for range in bytes.ranges(of: Array(text.utf8)) where !placed.contains(where: { $0.contains(range) }) {
                 placed.append(range)
                 if parts.contains(where: { $0.range == range }) { continue }
                 // A gap whose secret is not known yet may be a part of one, or a setting that was never set.
                 let isSpare = parts.count >= wanted && !parts.contains { $0.range.overlaps(range) }
-                if key.isEmpty, isSpare || parts.contains(where: { $0.range.covers(range) }) { continue }
+                if key.isEmpty, isSpare || parts.contains(where: { $0.range.contains(range) }) { continue }
                 parts.removeAll { $0.range.overlaps(range) }
                 parts.append(Part(range: range))
             }
         }
         return parts
     }
-}
-
-extension Range<Int> {
-    func covers(_ other: Range<Int>) -> Bool { lowerBound <= other.lowerBound && other.upperBound <= upperBound }
 }

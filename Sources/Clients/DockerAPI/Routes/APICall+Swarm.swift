@@ -53,7 +53,7 @@ extension APICall {
         var requested = JoinCluster()
         (requested.advertise, requested.availability) = try Self.readEntry(&fields)
         requested.managers = try fields.strings("RemoteAddrs")
-        requested.token = SecretBox(SecretBytes(copying: Bytes(utf8: try fields.string("JoinToken"))))
+        requested.token = SecretBox(text: try fields.string("JoinToken"))
         try fields.finish()
         let reply: Reply
         do { reply = try askDaemon(.joinCluster(requested)) } catch var failure as Failure {
@@ -71,7 +71,7 @@ extension APICall {
 
     func unlockSwarm() throws -> Answer {
         var fields = try bodyFields()
-        let key = SecretBox(SecretBytes(copying: Bytes(utf8: try fields.string("UnlockKey"))))
+        let key = SecretBox(text: try fields.string("UnlockKey"))
         guard try clusterStatus(isLocal: true).locked else { throw APIError(409, "swarm is not locked") }
         do {
             return try change(.unlockNode(UnlockNode { $0.key = key }), 200)

@@ -191,7 +191,7 @@ enum NotifyCommands {
         guard let path else {
             guard isForHook else { throw Failure(.invalid, "the URL is missing", try: advice) }
             // A secret can't be empty.
-            return SecretBox(SecretBytes(copying: Bytes(utf8: "\n")))
+            return SecretBox(text: "\n")
         }
         guard !path.contains("://") else {
             throw Failure(

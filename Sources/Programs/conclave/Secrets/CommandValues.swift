@@ -36,7 +36,7 @@ struct CommandValues {
             if isDry {
                 session.printNote(
                     "A dry run runs no command, so the content of \(kind) \(name.printable) is not compared")
-                outputs[[kind, name]] = SecretBox(SecretBytes(copying: Bytes(utf8: "the output of a command")))
+                outputs[[kind, name]] = SecretBox(text: "the output of a command")
             } else {
                 outputs[[kind, name]] = try Self.output(of: (kind, name, command))
             }

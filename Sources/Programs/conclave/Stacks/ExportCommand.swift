@@ -80,10 +80,7 @@ struct ExportCommand {
         let earlier = EarlierSecrets(
             secrets: secrets, running: running, lastFiles: try SecureCopies(of: project, session).lastFiles,
             files: project.files, project.reader)
-        let found: StackCredentials
-        do { found = try StackCredentials.find(in: project.files, project.reader, also: [], after: earlier) } catch {
-            throw StackFiles.failure(error, "stack \(stack.printable) can't be read")
-        }
+        let found = try project.findCredentials(after: earlier)
         let export = try StackExport(found, into: folder) { name throws(Failure) in
             guard let secret = store.secret(named: name), !secret.versions.isEmpty else { return nil }
             return SecretBox(try backup.value(of: name, version: 0))

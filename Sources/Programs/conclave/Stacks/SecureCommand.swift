@@ -86,13 +86,7 @@ struct SecureCommand {
         let earlier = EarlierSecrets(
             secrets: stored.secrets, running: stored.services, lastFiles: copies.lastFiles, files: files.files,
             files.reader)
-        var found: StackCredentials
-        do {
-            let also = Set(session.parsed.list("also"))
-            found = try StackCredentials.find(in: files.files, files.reader, also: also, after: earlier)
-        } catch {
-            throw StackFiles.failure(error, "stack \(stack.printable) can't be read")
-        }
+        var found = try files.findCredentials(after: earlier, also: Set(session.parsed.list("also")))
         try checkNames(in: found)
         let chosen = try chooseCredentials(in: found, after: earlier)
         let reuse = try SecretReuse(chosen, in: &found, isStored: stored.hasValue)

@@ -9,13 +9,13 @@ extension SecureReport {
         guard !written.isEmpty else { return }
         let context = files.reader.context
         let own = files.files.map(\.name) + secured.writtenLocations.map(\.file)
-        for file in MountedFiles(of: secured.services, skipping: Set(own.map(context.absolute))).all {
+        for file in MountedFiles(of: secured.found.definition.services, skipping: Set(own.map(context.absolute))).all {
             let copies = written.compactMap { credential in
                 PlainCopies.line(of: credential.value, in: file.text).map { (line: $0, credential: credential) }
             }
             guard let first = copies.first else { continue }
             let name = files.shortName(file.path)
-            let service = file.service.name.dropFirst(context.stack.count + 1)
+            let service = secured.found.key(of: file.service)
             session.print(
                 "Still in plain text: \(name):\(first.line), which \(service) mounts, has "
                     + "\(copies.map { $0.credential.names[0] }.joined(separator: " and ").printable). "

@@ -85,6 +85,13 @@ struct StackFiles {
         }
     }
 
+    /// The credentials in the files, also those that an earlier `stack secure` has moved.
+    func findCredentials(after earlier: EarlierSecrets, also: Set<String> = []) throws(Failure) -> StackCredentials {
+        do { return try StackCredentials.find(in: files, reader, also: also, after: earlier) } catch {
+            throw Self.failure(error, "stack \(reader.context.stack.printable) can't be read")
+        }
+    }
+
     /// The files merged into one; warnings are printed.
     mutating func mergedDocument(_ session: Session) throws(Failure) -> YAMLNode {
         notes.forEach(session.printNote)

@@ -10,6 +10,6 @@ extension SecretBox {
                 .invalid, "\(origin)'s token is too long",
                 why: "it has \(token.utf8.count) bytes, and the limit is \(StoreLimits.tokenBytes)", try: advice)
         }
-        return SecretBox(SecretBytes(copying: Bytes(utf8: token)))
+        return SecretBox(text: token)
     }
 }

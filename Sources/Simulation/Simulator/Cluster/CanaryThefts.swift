@@ -19,7 +19,7 @@ final class CanaryThefts {
     /// The version's note repeats the value, so that the check can tell the versions apart.
     static func canary(of secret: String, number: some BinaryInteger) -> (value: SecretBox, change: VersionChange) {
         let text = "canary \(number) of \(secret)"
-        return (SecretBox(SecretBytes(copying: Bytes(utf8: text))), VersionChange { $0.note = text })
+        return (SecretBox(text: text), VersionChange { $0.note = text })
     }
 
     func takers(of canary: String) -> [String] { takers[canary]?.sorted() ?? [] }

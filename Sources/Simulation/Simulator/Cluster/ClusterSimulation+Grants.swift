@@ -62,7 +62,7 @@ extension ClusterSimulation {
 
     private func createGrants(on ids: [String]) throws(Failure) {
         for name in SimulatedConsumers.steady + ["moving", "extra"] {
-            var put = PutSecret { $0.value = SecretBox(SecretBytes(copying: Bytes(utf8: name))) }
+            var put = PutSecret { $0.value = SecretBox(text: name) }
             put.spec = SecretSpec { $0.name = name }
             put.spec?.hook = SimulatedConsumers.steady.contains(name) ? "database" : ""
             try awaitReply(managers[0], .putSecret(put))
@@ -100,7 +100,7 @@ extension ClusterSimulation {
 
     private func rotationRequest(of name: String, to quality: String) -> Operation {
         var replace = ReplaceSecret { $0.reference = name }
-        replace.value = SecretBox(SecretBytes(copying: Bytes(utf8: "\(quality) \(name) \(world.events)")))
+        replace.value = SecretBox(text: "\(quality) \(name) \(world.events)")
         replace.change = VersionChange { $0.note = quality }
         replace.change?.rollout = RolloutSpec { $0.canary = name == "told" ? 1 : 0 }
         replace.change?.rollout?.pace = UpdateConfig { $0.monitorMilliseconds = 300 }

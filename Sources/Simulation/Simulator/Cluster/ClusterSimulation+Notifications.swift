@@ -81,7 +81,7 @@ extension ClusterSimulation {
         for name in ["conclave-notify-url", "conclave-notify-heartbeat", SoundStack.secret] {
             var put = PutSecret()
             put.spec = SecretSpec { $0.name = name }
-            put.value = SecretBox(SecretBytes(copying: Bytes(utf8: "http://receiver.invalid/\(name)")))
+            put.value = SecretBox(text: "http://receiver.invalid/\(name)")
             try awaitReply(managers[0], .putSecret(put))
         }
         return receiver
@@ -110,7 +110,7 @@ extension ClusterSimulation {
     private func rotateSoundSecret() throws(Failure) {
         var replace = ReplaceSecret()
         replace.reference = SoundStack.secret
-        replace.value = SecretBox(SecretBytes(copying: Bytes(utf8: "value-\(world.now)")))
+        replace.value = SecretBox(text: "value-\(world.now)")
         let id = try awaitReply(managers[0], .replaceSecret(replace)).rolloutID
         try advance(
             for: 180, until: { leaderDaemon?.store?.rollouts[id]?.state == .completed },

@@ -25,7 +25,7 @@ extension ClusterSimulation {
                 $0.name = "db"
                 $0.hook = "database"
             }
-            $0.value = SecretBox(SecretBytes(copying: Bytes(utf8: checks.completed)))
+            $0.value = SecretBox(text: checks.completed)
         }
         _ = try awaitReply(managers[0], .putSecret(db))
         _ = try awaitReply(managers[0], .putService(PutService { $0.spec = Self.webSpec(0) }))
@@ -65,7 +65,7 @@ extension ClusterSimulation {
         let canJudge = workers.contains { !$0.host.isEngineDead && $0.host.programs.values.contains(where: \.isAlive) }
         let replace = ReplaceSecret {
             $0.reference = "db"
-            $0.value = SecretBox(SecretBytes(copying: Bytes(utf8: password)))
+            $0.value = SecretBox(text: password)
             $0.change = VersionChange {
                 $0.rollout = RolloutSpec { $0.pace = UpdateConfig { $0.monitorMilliseconds = 500 } }
             }

@@ -31,7 +31,7 @@ extension ClusterSimulation {
         ]
         let login = LogIn {
             $0.user = context.user
-            $0.proof = SecretBox(SecretBytes(copying: Bytes(utf8: claims.joined(separator: "\n"))))
+            $0.proof = SecretBox(text: claims.joined(separator: "\n"))
             $0.invitation = invitation
         }
         var request = Request { $0.id = RequestID(random: &world.random) }

@@ -80,7 +80,7 @@ extension ClusterSimulation {
 
     /// The registry's token expires, and the next deploy brings another.
     private func renewLogin() throws(Failure) {
-        let token = SecretBox(SecretBytes(copying: Bytes(utf8: "token-\(world.now)")))
+        let token = SecretBox(text: "token-\(world.now)")
         let spec = SecretSpec {
             $0.name = Self.login
             $0.labels[SecretSpec.registryLabel] = "registry"

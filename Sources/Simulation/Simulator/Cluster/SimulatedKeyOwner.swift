@@ -91,7 +91,7 @@ struct SimulatedKeyOwner {
     private mutating func makeKey(_ quality: String) -> SecretBox {
         serial += 1
         newest = "key \(serial) \(quality)"
-        return SecretBox(SecretBytes(copying: Bytes(utf8: newest)))
+        return SecretBox(text: newest)
     }
 
     private func serviceSpec(_ manner: Manner) -> ServiceSpec {

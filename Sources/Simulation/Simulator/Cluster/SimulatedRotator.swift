@@ -232,7 +232,7 @@ final class SimulatedRotator {
     // MARK: - Objects
 
     private func value(_ name: String, _ quality: String) -> SecretBox {
-        SecretBox(SecretBytes(copying: Bytes(utf8: "\(name) \(serial) \(quality)")))
+        SecretBox(text: "\(name) \(serial) \(quality)")
     }
 
     private func setPieces(_ quality: String) -> [PieceContent] {

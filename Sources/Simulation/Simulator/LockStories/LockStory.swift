@@ -53,7 +53,7 @@ package final class LockStory {
         let first = cluster.nodes[0]
         try cluster.awaitReply(first, .initCluster(InitCluster { $0.name = first.host.name }))
         var secret = PutSecret { $0.spec = SecretSpec { $0.name = "value" } }
-        secret.value = SecretBox(SecretBytes(copying: Bytes(utf8: "the only copy")))
+        secret.value = SecretBox(text: "the only copy")
         try cluster.awaitReply(first, .putSecret(secret))
         for _ in 0..<world.below(4) { try join(as: world.pick([.worker, .manager])) }
         if store?.level != FeatureLevel.own {

@@ -101,7 +101,7 @@ struct SimulatedUserRotator {
     private func adding(_ texts: [String: String], to end: HookEnd = HookEnd(failure: nil)) -> HookEnd {
         var end = end
         for (path, text) in texts where launch.collected.contains(path) && !text.isEmpty {
-            end.files[path] = SecretBox(SecretBytes(copying: Bytes(utf8: text)))
+            end.files[path] = SecretBox(text: text)
         }
         return end
     }

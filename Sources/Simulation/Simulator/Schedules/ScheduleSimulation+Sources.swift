@@ -64,7 +64,7 @@ extension ScheduleSimulation {
         let run = program.run
         let texts = ending == .succeeded ? obtainFiles(program, isHeard: isHeard) : [:]
         guard isHeard else { return }
-        let files = texts.mapValues { SecretBox(SecretBytes(copying: Bytes(utf8: $0))) }
+        let files = texts.mapValues { SecretBox(text: $0) }
         var result = run.rotationResult()
         var envelopes = [Bytes]()
         do throws(Failure) {

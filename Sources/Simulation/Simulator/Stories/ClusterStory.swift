@@ -54,7 +54,7 @@ package class ClusterStory {
         return status.problems.filter { !$0.asksForBackups }
     }
 
-    func newValue() -> SecretBox { SecretBox(SecretBytes(copying: Bytes(utf8: "value-\(world.now)"))) }
+    func newValue() -> SecretBox { SecretBox(text: "value-\(world.now)") }
 
     func setAvailability(_ availability: Availability, of node: SimulatedNode) throws(Failure) {
         var change = ChangeNode()

@@ -17,6 +17,6 @@ enum SimulatedDrivers {
         if let claims = launch.environment.first(where: { $0.hasPrefix(prefix) }) {
             texts["output/value"] = String(claims.dropFirst(prefix.count))
         }
-        return texts.mapValues { SecretBox(SecretBytes(copying: Bytes(utf8: $0))) }
+        return texts.mapValues { SecretBox(text: $0) }
     }
 }
